@@ -12,6 +12,7 @@ import (
 	"fathom/actions/forward"
 	"fathom/actions/journal"
 	"fathom/analysis/airflow"
+	"fathom/analysis/incidents"
 	"fathom/analysis/outage"
 	"fathom/analysis/timeline"
 	"fathom/backup"
@@ -65,25 +66,26 @@ type Env struct {
 	// [View.OpenMerged].
 	Members []*Member
 
-	Cluster  *cluster.Cluster
-	Hub      *watchers.Hub   // nil without an origin of objects
-	Source   *stored.Chooser // decides where the hub's objects come from; may be nil
-	Etcd     *etcd.Watcher   // nil without etcd
-	Check    *check.Checker  // nil without etcd
-	Host     *outage.Watcher // nil unless fathom runs on a control-plane node
-	OfHost   bool            // the cluster is that node's
-	Runner   *actions.Runner
-	Backups  *backup.Folder // nil: nobody watches one
-	Group    *run.Group     // owns the watchers, and what panes start
-	Changes  *run.Group     // owns the actions that run
-	changed  sync.Once      // see EndChanges
-	Sessions pane.Sessions  // what goes on behind the panes of this context
-	Scans    keys.SpaceScans
-	Tasks    airflow.Seen
-	Inferred timeline.Inferred
-	meters   *metrics.Meters
-	metered  sync.Once
-	Forwards *forward.Forwards // the catalog makes them
+	Cluster   *cluster.Cluster
+	Hub       *watchers.Hub   // nil without an origin of objects
+	Source    *stored.Chooser // decides where the hub's objects come from; may be nil
+	Etcd      *etcd.Watcher   // nil without etcd
+	Check     *check.Checker  // nil without etcd
+	Host      *outage.Watcher // nil unless fathom runs on a control-plane node
+	OfHost    bool            // the cluster is that node's
+	Runner    *actions.Runner
+	Backups   *backup.Folder // nil: nobody watches one
+	Group     *run.Group     // owns the watchers, and what panes start
+	Changes   *run.Group     // owns the actions that run
+	changed   sync.Once      // see EndChanges
+	Sessions  pane.Sessions  // what goes on behind the panes of this context
+	Scans     keys.SpaceScans
+	Tasks     airflow.Seen
+	Inferred  timeline.Inferred
+	Incidents incidents.Engine
+	meters    *metrics.Meters
+	metered   sync.Once
+	Forwards  *forward.Forwards // the catalog makes them
 	// Resources returns the result of the last discovery without blocking. It is nil, or returns nil, if there is none yet.
 	Resources func() *cluster.Resources
 	// Resource finds a resource by any name that opens its list, and says whether it is namespaced. The catalog sets it.

@@ -83,11 +83,7 @@ func nameOf(m *kinds.Meta, kind string, owner kinds.ObjectName) (name, by string
 }
 
 // Broke reports whether a fault is about a part of the application.
-func (a *App) Broke(r feed.Row) bool {
-	f, ok := r.(*faults.Fault)
-	if !ok {
-		return false
-	}
+func (a *App) Broke(f *faults.Fault) bool {
 	job, ok := f.Row.(*kinds.JobRow)
 	return slices.Contains(a.Parts, f.Of.NameOf(f)) || ok && slices.Contains(a.Parts, job.Owner) ||
 		slices.ContainsFunc(f.Affects, func(x kinds.ObjectName) bool { return slices.Contains(a.Parts, x) })

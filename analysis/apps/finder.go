@@ -106,7 +106,7 @@ type finder struct {
 }
 
 func newFinder(h *watchers.Hub, namespace string) *finder {
-	f := &finder{faults: faults.NewFinder(h, namespace, false)}
+	f := &finder{faults: faults.NewFinder(h, namespace)}
 	f.keys = f.faults.Keys() // which include the nodes
 	for _, gvr := range []schema.GroupVersionResource{kinds.Services(), kinds.Ingresses(), kinds.CronJobs()} {
 		f.keys = append(f.keys, watchers.Key{GVR: gvr, Namespace: namespace})

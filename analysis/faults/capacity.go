@@ -27,7 +27,7 @@ type capacity struct {
 
 	// These are derived on demand.
 	candidates []schedule.Candidate
-	explained  map[pendingKey]string
+	explained  map[pendingKey]schedule.Explanation
 	derived    time.Time
 }
 
@@ -54,7 +54,7 @@ func (r nodeRequests) remove(p *kinds.PodRow) {
 }
 
 func newCapacity() capacity {
-	return capacity{nodes: map[string]*kinds.NodeRow{}, watched: nodeRequests{}, explained: map[pendingKey]string{}}
+	return capacity{nodes: map[string]*kinds.NodeRow{}, watched: nodeRequests{}, explained: map[pendingKey]schedule.Explanation{}}
 }
 
 func (c *capacity) invalidate() {

@@ -106,20 +106,20 @@ func uncertified(in *kinds.IngressRow, absent map[types.NamespacedName]bool) *su
 	if len(names) > 1 {
 		why = "TLS Secrets " + strings.Join(names, ", ") + " do not exist."
 	}
-	return &suspect{Meta: in.Meta, of: ingressResource, row: in, level: finding.Warning, saw: Reason{Cause: "certificate", Why: why}}
+	return &suspect{Meta: in.Meta, of: ingressResource, row: in, level: finding.Warning, saw: Reason{Cause: "certificate", Short: "no TLS Secret " + names[0], Why: why}}
 }
 
 // certificates knows when the certificates of ingresses expire. In read-only mode, no Secret is read.
 type certificates struct {
-	never bool
-	known map[types.NamespacedName]certs.TLSSecret
+	forbidden func() bool // at the moment; may be nil
+	known     map[types.NamespacedName]certs.TLSSecret
 
 	ofGateways *certificates // which have a scan of their own
 }
 
 // expired finds the Secrets with expired certificates among those that ingresses use.
 func (c *certificates) expired(ctx context.Context, r watchers.Reader, used map[types.NamespacedName]*tlsSecret) (found []*suspect) {
-	if c.never {
+	if c.isUnused() {
 		return nil
 	}
 
@@ -128,6 +128,9 @@ func (c *certificates) expired(ctx context.Context, r watchers.Reader, used map[
 
 	for id, use := range used {
 		secret := c.known[id]
+		if c.isForbidden() && !secret.IsCurrent(use.version, secretAgain) {
+			continue
+		}
 		if readsLeft > 0 && !secret.IsCurrent(use.version, secretAgain) {
 			readsLeft--
 
@@ -142,7 +145,8 @@ func (c *certificates) expired(ctx context.Context, r watchers.Reader, used map[
 		coverage.Record(ctx, secret.Gap)
 
 		if rejection := certs.Rejection(secret.Leaf, "", r.Now()); rejection != "" {
-			reason := Reason{Cause: "certificate", Why: "The certificate in tls.crt " + rejection + ". Clients of " + use.user + " will reject it."}
+			reason := Reason{Cause: "certificate", Short: "certificate " + rejection,
+				Why: "The certificate in tls.crt " + rejection + ". Clients of " + use.user + " will reject it."}
 			if secret.Leaf.NotAfter.Before(r.Now()) {
 				reason.Since = secret.Leaf.NotAfter
 			}
@@ -155,9 +159,14 @@ func (c *certificates) expired(ctx context.Context, r watchers.Reader, used map[
 	return found
 }
 
+func (c *certificates) isForbidden() bool { return c.forbidden != nil && c.forbidden() }
+
+// isUnused reports whether nothing may be read, and nothing is left from when it was allowed.
+func (c *certificates) isUnused() bool { return c.isForbidden() && len(c.known) == 0 }
+
 func (c *certificates) forGateways() *certificates {
 	if c.ofGateways == nil {
-		c.ofGateways = &certificates{never: c.never}
+		c.ofGateways = &certificates{forbidden: c.forbidden}
 	}
 
 	return c.ofGateways

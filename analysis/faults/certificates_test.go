@@ -28,7 +28,7 @@ import (
 
 // In read-only mode, no Secret is read: there is no hub to ask.
 func TestNoSecretsInReadOnlyMode(t *testing.T) {
-	c := certificates{never: true}
+	c := certificates{forbidden: func() bool { return true }}
 	if found := c.expired(t.Context(), nil, map[types.NamespacedName]*tlsSecret{{Namespace: "shop", Name: "tls"}: {user: "Ingress web"}}); found != nil {
 		t.Errorf("found %+v", found)
 	}
@@ -63,7 +63,7 @@ func TestIngressWithoutItsSecret(t *testing.T) {
 				t.Fatal(err)
 			}
 			ingresses := []*kinds.IngressRow{{Meta: kinds.Meta{Namespace: "data", Name: "web"}, Secrets: "tls"}, {Meta: kinds.Meta{Namespace: "shop", Name: "web"}, Secrets: "tls"}}
-			absent, err := newSweep(h, "", false).absent(t.Context(), secretsOf(ingresses))
+			absent, err := newSweep(h, "").absent(t.Context(), secretsOf(ingresses))
 			if err != nil {
 				t.Fatal(err)
 			}

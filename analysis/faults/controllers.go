@@ -11,6 +11,27 @@ import (
 	"fathom/watchers/kinds"
 )
 
+// controllerRule judges custom resources with replicas by their pods; see [sweep.failing].
+var controllerRule = rule{start: func(s *sweep, of kinds.Resource) pass {
+	var controllers []*suspect
+	now := s.Hub.Now()
+
+	take := func(o *unstructured.Unstructured) {
+		if !hasReplicas(o) {
+			return
+		}
+
+		x, verdict := suspicion(o, of)
+		if notOverdue := x != nil && x.saw.Since.After(now); notOverdue || verdict.Health == finding.Progressing {
+			controllers = append(controllers, &suspect{Meta: kinds.MetaFrom(o), of: of, readAt: now})
+		}
+	}
+
+	return pass{take: take, finish: func(ctx context.Context, k *Scanned) {
+		k.suspects = append(k.suspects, s.failing(ctx, controllers, now)...)
+	}}
+}}
+
 func hasReplicas(o *unstructured.Unstructured) bool {
 	n, _, _ := unstructured.NestedInt64(o.Object, "spec", "replicas")
 	return n > 0
@@ -43,7 +64,7 @@ func (s *sweep) failing(ctx context.Context, controllers []*suspect, now time.Ti
 		if worst == nil {
 			continue
 		}
-		x.saw, x.level, x.partOf = Reason{Cause: worst.Cause, Why: worst.Why, Since: worst.Since}, worst.Severity, []kinds.ObjectName{id}
+		x.saw, x.level, x.partOf = Reason{Cause: worst.Cause, Short: worst.Short, Why: worst.Why, Since: worst.Since}, worst.Severity, []kinds.ObjectName{id}
 		if worst.Of == podResource { // its other pods may work
 			x.level = min(x.level, finding.Warning)
 		}

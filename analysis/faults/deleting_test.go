@@ -22,7 +22,7 @@ func TestDeletedClaimInUse(t *testing.T) {
 		DeletionTimestamp: &metav1.Time{Time: now.Add(-time.Hour)}, Finalizers: []string{"kubernetes.io/pvc-protection"}}})
 	o.Put(kinds.ResourceOf(kinds.Pods()), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "db"}, Spec: corev1.PodSpec{NodeName: "n1",
 		Volumes: []corev1.Volume{{VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}}}}}})
-	k, err := newSweep(o.Hub(t), "shop", false).look(t.Context(), claims)
+	k, err := newSweep(o.Hub(t), "shop").look(t.Context(), claims)
 	if err != nil || len(k.suspects) != 1 {
 		t.Fatal(k.suspects, err)
 	}

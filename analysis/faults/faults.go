@@ -4,18 +4,18 @@ package faults
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/analysis/refs"
 	"fathom/cluster"
 	"fathom/internal/coverage"
 	"fathom/internal/finding"
-	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
-	"fathom/watchers/scan"
 )
 
 // Fault is an object that does not work, and the reason. If the pods of a workload are the reason, there is one fault
@@ -31,15 +31,47 @@ type Fault struct {
 	Affects []kinds.ObjectName
 	// Protected means that its deletion waits for something else, so that its finalizers should stay.
 	Protected bool
-	// Evidence continues Why with what the whole pod and its log show; see [Options.Logs].
-	Evidence string
+	// Short is the fact in a few words: "no StorageClass fast".
+	Short string
+	// Culprit is the other object that has to be changed or repaired, if the fault names one.
+	Culprit kinds.ObjectName
+	// StandsFor are the objects whose fault this one replaces, such as the Services in front of a workload.
+	StandsFor []kinds.ObjectName
+	// PodRow is the pod that explains it, which may be the object itself. It may be nil.
+	PodRow *kinds.PodRow
 
-	share, node, noVolume string // see Reason
+	reason Reason
 }
 
-// Same implements [scan.Finding].
+// Same reports whether two faults of an object say the same.
 func (f *Fault) Same(g *Fault) bool {
-	return f.Row == g.Row && f.Verdict.Equal(g.Verdict) && f.Pod == g.Pod && f.Evidence == g.Evidence && f.ReadAt.Equal(g.ReadAt)
+	return f.Row == g.Row && f.Verdict.Equal(g.Verdict) && f.Pod == g.Pod && f.ReadAt.Equal(g.ReadAt)
+}
+
+// ObjectName returns the name of the object that has the fault.
+func (f *Fault) ObjectName() kinds.ObjectName { return f.Of.NameOf(f) }
+
+// Names reports whether the fault already says what is wrong with an object.
+func (f *Fault) Names(object kinds.ObjectName) bool { return f.reason.names(object) }
+
+// MayBeVictim reports whether an unreachable dependency can be behind the fault.
+func (f *Fault) MayBeVictim() bool { return slices.Contains(connectionSymptoms, f.Cause) }
+
+// ProbeOutput returns what the command of a failing probe has printed, or "".
+func (f *Fault) ProbeOutput() string { return f.reason.probeOutput }
+
+// IsLatent reports whether the fault is in a template, while the pods work.
+func (f *Fault) IsLatent() bool {
+	return f.Cause == MissingReference || f.Cause == wrongAddressCause || f.Cause == blockedCause
+}
+
+// Symptom is the cause, except that it stays the same throughout a restart loop.
+func (f *Fault) Symptom() string {
+	if f.Cause == "failed" {
+		return crashLoop
+	}
+
+	return f.Cause
 }
 
 // Object returns the object that keys apply to, and its typed row or nil. That of an operator is its workload.
@@ -56,25 +88,32 @@ type Finder struct {
 	*sweep
 }
 
-// NewFinder returns a finder for some namespaces, or for the whole cluster if the selection is empty. Only then are nodes judged. secrets is
-// whether the certificates of ingresses may be read, which are in Secrets. Its Scanner must be run.
-func NewFinder(h *watchers.Hub, namespace string, secrets bool) Finder {
-	return Finder{newJudgeOf(h, namespace), newSweep(h, namespace, secrets)}
+// NewFinder returns a finder for some namespaces, or for the whole cluster if the selection is empty. Only then are nodes judged.
+// Its Scanner must be run.
+func NewFinder(h *watchers.Hub, namespace string) Finder {
+	return Finder{newJudgeOf(h, namespace), newSweep(h, namespace)}
 }
 
 // Options say which faults to look for.
 type Options struct {
 	Namespace string               // a selection; see [NewFinder]
 	Only      schema.GroupResource // if it is not empty, just the kinds are read that are needed to judge this resource
-	// These stand out in an audit log, so they are for a user who has asked for the faults.
-	Secrets  bool      // see [NewFinder]
-	Kubelets *Kubelets // may be nil
-	Logs     bool      // of one pod of each fault
+
+	// Requested returns what the user has asked for at the moment. It may be nil.
+	Requested func() Request
 }
 
-// Open starts looking for faults.
-func Open(g *run.Group, h *watchers.Hub, o Options) *scan.Asked {
-	f := NewFinder(h, o.Namespace, o.Secrets)
+// Request allows reads that stand out in an audit log, so they are for a user who has asked for the faults.
+type Request struct {
+	Secrets  bool      // those with the certificates of Ingresses and Gateways
+	Kubelets *Kubelets // may be nil
+}
+
+const volumeScan = "volume usage"
+
+// NewSearch returns a finder of all faults.
+func NewSearch(h *watchers.Hub, o Options) Finder {
+	f := NewFinder(h, o.Namespace)
 	f.ExplainPending()
 	if !o.Only.Empty() { // ingresses and their Secrets are judged with the services
 		f.Only = func(r cluster.Resource) bool { return r.FullName() == o.Only.String() || r.FullName() == "services" }
@@ -84,19 +123,33 @@ func Open(g *run.Group, h *watchers.Hub, o Options) *scan.Asked {
 	if f.statusesRemoved {
 		f.Also[coverage.Statuses] = reportMissingStatuses
 	}
-	if o.Logs {
-		f.Also[evidenceScan] = f.scanEvidence
+	if o.Requested == nil {
+		return f
 	}
-	if o.Kubelets != nil && (o.Only.Empty() || o.Only == claims) {
-		f.Also["volume usage"] = func(ctx context.Context) (Scanned, error) { return Scanned{}, o.Kubelets.ask(ctx, f.sweep) }
+
+	f.certificates.forbidden = func() bool { return !o.Requested().Secrets }
+	if o.Only.Empty() || o.Only == claims {
+		f.Also[volumeScan] = func(ctx context.Context) (Scanned, error) {
+			if kubelets := o.Requested().Kubelets; kubelets != nil {
+				return Scanned{}, kubelets.ask(ctx, f.sweep)
+			}
+			return Scanned{}, nil
+		}
 	}
-	return scan.AnalyzeCollected(g, f, &f.Scanner)
+	return f
 }
 
-// Each implements [scan.Analyzer]. A lost node stands for what it has taken along.
-func (f Finder) Each(in watchers.Inputs, put func(*Fault)) {
-	scanned := f.Results()
-	for _, x := range withLostNodes(f.Verdicts(in.AsOf(), scanned).All()) {
-		put(x.withEvidence(scanned[evidenceScan].Found.evidence))
+// Revisit makes the kinds due that have a fault, or that most faults and all of a [Request] are in. The others keep their turn.
+func (f Finder) Revisit() {
+	for name, result := range f.Results() {
+		of := kinds.Discovered(result.Resource)
+		_, isDerived := f.Also[name]
+
+		if len(result.Found.suspects) > 0 || result.Err != nil || isDerived || hasOwnRule(of) || refs.IsGateway(of.GVR.Group, of.Kind) {
+			f.Soon(schema.ParseGroupResource(name))
+		}
 	}
 }
+
+// All returns the faults as of a moment.
+func (f Finder) All(now time.Time) []*Fault { return withLostNodes(f.Verdicts(now, f.Results()).All()) }

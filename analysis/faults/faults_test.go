@@ -266,7 +266,7 @@ func TestRefusedPods(t *testing.T) {
 		`Internal error occurred: failed calling webhook "policy.example.io": connection refused`:                {"admission", "the call to admission webhook"},
 		`pods "web-1" is forbidden: error looking up service account shop/web: serviceaccount "web" not found`:   {"configuration", "The ServiceAccount does not exist"},
 	} {
-		if f := refusal(said); f.Cause != want[0] || !strings.Contains(f.Why, want[1]) {
+		if f := refusal("shop", said); f.Cause != want[0] || !strings.Contains(f.Why, want[1]) {
 			t.Errorf("%s: %s", f.Cause, f.Why)
 		}
 	}

@@ -20,6 +20,7 @@ import (
 	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testorigin"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 	"fathom/watchers/mounts"
@@ -97,7 +98,7 @@ func TestKubeletsThatDoNotTell(t *testing.T) {
 			g, api := run.NewGroup(t.Context(), nil), &refusing{err: c.err}
 			defer g.Stop()
 			k := &Kubelets{API: api}
-			defer Open(g, o.Hub(t), Options{Kubelets: k}).Close()
+			askKubelets(g, o.Hub(t), k)
 			if <-time.After(150 * time.Second); k.Doubt() != c.doubt || api.asked.Load() != c.asked {
 				t.Errorf("%v: %q after %d requests", c.err, k.Doubt(), api.asked.Load())
 			}
@@ -128,7 +129,7 @@ func TestKubeletsThatHangLeaveOthersTheirTurn(t *testing.T) {
 		}
 		g, api := run.NewGroup(t.Context(), nil), &hanging{}
 		defer g.Stop()
-		defer Open(g, testorigin.New().PutYAML(t, objects...).Hub(t), Options{Kubelets: &Kubelets{API: api}}).Close()
+		askKubelets(g, testorigin.New().PutYAML(t, objects...).Hub(t), &Kubelets{API: api})
 		for range 3 {
 			<-time.After(mounts.Kept)
 			if api.answers.Swap(0) == 0 {
@@ -136,4 +137,9 @@ func TestKubeletsThatHangLeaveOthersTheirTurn(t *testing.T) {
 			}
 		}
 	})
+}
+
+func askKubelets(g *run.Group, h *watchers.Hub, kubelets *Kubelets) {
+	search := NewSearch(h, Options{Requested: func() Request { return Request{Kubelets: kubelets} }})
+	g.Go("scanning", func(ctx context.Context) { search.Run(ctx, func() {}) })
 }

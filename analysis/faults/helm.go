@@ -51,8 +51,10 @@ func failedReleases(secrets []*kinds.Meta) (found []*suspect) {
 		which := fmt.Sprintf("Revision %d", revision(m))
 		switch status := m.Labels.Get("status"); {
 		case status == "failed":
+			x.saw.Short = strings.ToLower(which) + " failed"
 			x.saw.Why = which + " failed. See the release history for the reason."
 		case strings.HasPrefix(status, "pending-"):
+			x.saw.Short = strings.ToLower(which) + " is still " + status
 			x.grace, x.saw.Why = helmPatience, which+" is still "+status+". Helm will reject further upgrades until the release is rolled back."
 		default:
 			continue

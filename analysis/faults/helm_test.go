@@ -17,7 +17,7 @@ func TestReleasesFollowTheDriver(t *testing.T) {
 	o.Deny(helm.Secrets)
 	o.Put(helm.ConfigMaps, &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: helm.SecretName("web", 1),
 		Labels: map[string]string{"owner": "helm", "name": "web", "version": "1", "status": "failed"}}})
-	s := newSweep(o.Hub(t), "shop", false)
+	s := newSweep(o.Hub(t), "shop")
 	for _, c := range []struct {
 		driver, resource string
 		found            int

@@ -8,10 +8,7 @@ import (
 	"fathom/watchers/kinds"
 )
 
-const (
-	imagePullCause      = "image pull"
-	pullSecretsNotFound = "the kubelet cannot find imagePullSecrets "
-)
+const imagePullCause = "image pull"
 
 var quotedImage = regexp.MustCompile(`image (?:tag )?"([^"]+)"`)
 
@@ -47,28 +44,51 @@ func imagePull(p *kinds.PodRow, events podEvents) *Reason {
 	has := func(parts ...string) bool { return containsAny(words, parts...) }
 	quote := ": " + withPeriod(pullLayers.ReplaceAllString(withoutQueries(said), ""))
 
-	why := &Reason{Cause: imagePullCause}
+	why := &Reason{Cause: imagePullCause, Short: "cannot pull " + image}
+	reference, isNamed := strings.CutPrefix(image, "image ")
+	if isNamed {
+		why.Culprit = kinds.ObjectName{Kind: "Image", Name: reference}
+	}
+
+	blameRegistry := func(short string) {
+		why.Short = short + image
+		if host, _, hasPath := strings.Cut(reference, "/"); hasPath && strings.ContainsAny(host, ".:") {
+			why.Culprit = kinds.ObjectName{Kind: "Registry", Name: host}
+		}
+	}
+
 	switch {
 	case strings.HasSuffix(p.Status, "InvalidImageName") || has("invalid reference format"):
+		why.Short = "invalid " + image
 		why.Why = "Invalid reference for " + image + ": " + withPeriod(after(after(said, "couldn't parse "), `": `))
 	case strings.HasSuffix(p.Status, "ErrImageNeverPull"):
+		why.Short = "imagePullPolicy Never, and no " + image
 		why.Why = "Node " + p.Node + " does not have " + image + ", and imagePullPolicy is Never."
 	case has("no space left"):
-		why.Cause = "disk full"
+		why.Cause, why.Short, why.Culprit = "disk full", "no disk space on "+p.Node, nodeNamed(p.Node)
 		why.Why = "Node " + p.Node + " has no disk space left for " + image + "."
 	case has("failed to extract layer", "failed to register layer", "content store", "extraction snapshot", "error getting credentials"):
 		why.Why = "Pulling " + image + " failed on node " + p.Node + quote
 	case has("no match for platform", "no matching manifest", "no image found in"):
 		why.Why = "The registry does not have " + image + " for node " + p.Node + "'s OS and architecture" + quote
 	case has("toomanyrequests", "rate limit", "too many requests"):
+		blameRegistry("rate limit on ")
 		why.Why = "The registry is rate-limiting pulls of " + image + quote
 	case has("unauthorized", "denied", "forbidden", "authentication required", "no basic auth", "authorization failed"):
+		why.Short = "access denied to " + image
+		if missing := findMissingPullSecrets(events); missing != "" {
+			first, _, _ := strings.Cut(missing, ",")
+			why.Short, why.Culprit = "no pull Secret "+missing, coreObject("Secret", p.Namespace, first)
+		}
 		why.Why = "The registry denied access to " + image + " (" + describePullSecrets(p, events) + ")" + quote
 	case has("not found", "manifest unknown", "notfound", "does not exist"):
+		why.Short = "no " + image
 		why.Why = "The registry does not have " + image + "."
 	case has("x509", "certificate"):
+		blameRegistry("untrusted registry for ")
 		why.Why = "Node " + p.Node + " does not trust the registry's certificate and cannot pull " + image + quote
 	case has("no such host", "connection refused", "timeout", "deadline exceeded", "unreachable", "dial tcp"):
+		blameRegistry("registry unreachable for ")
 		why.Why = "Node " + p.Node + " cannot reach the registry for " + image + quote
 	case strings.TrimSpace(words) == "back-off pulling image", said == "":
 		why.Why = "Pulling " + image + " fails (ImagePullBackOff)."
@@ -80,11 +100,19 @@ func imagePull(p *kinds.PodRow, events podEvents) *Reason {
 	return why
 }
 
-func describePullSecrets(p *kinds.PodRow, events podEvents) string {
+func findMissingPullSecrets(events podEvents) string {
 	if e := events.latest("FailedToRetrieveImagePullSecret", ""); e != nil {
 		if m := missingPullSecrets.FindStringSubmatch(e.Message); m != nil {
-			return pullSecretsNotFound + m[1]
+			return m[1]
 		}
+	}
+
+	return ""
+}
+
+func describePullSecrets(p *kinds.PodRow, events podEvents) string {
+	if missing := findMissingPullSecrets(events); missing != "" {
+		return "the kubelet cannot find imagePullSecrets " + missing
 	}
 
 	var secrets []string

@@ -19,7 +19,7 @@ func (j *Judge) job(id kinds.ObjectName, job *kinds.JobRow, now time.Time) *Faul
 	pods := j.podsOf(id)
 	because := func(g group, why Reason, level finding.Severity) *Fault {
 		f := j.fault(job, jobResource, level, &why)
-		f.Pod = g.pods[0].Name
+		f.Pod, f.PodRow = g.pods[0].Name, g.pods[0]
 		return f
 	}
 	failures := figure.Plural(int(max(job.Failed, 1)), "failed pod")
@@ -29,8 +29,8 @@ func (j *Judge) job(id kinds.ObjectName, job *kinds.JobRow, now time.Time) *Faul
 			return j.fault(job, jobResource, finding.Critical, &Reason{Cause: "job failed", Why: why, Since: job.Finished})
 		}
 		if groups := append(j.failed(pods, time.Time{}, now), j.faulty(pods, now)...); len(groups) > 0 {
-			why := *groups[0].Reason
-			why.Why, why.Since = why.Why+" The Job stopped retrying after "+failures+".", job.Finished
+			why := groups[0].and(Reason{Why: "The Job stopped retrying after " + failures + "."})
+			why.Since = job.Finished
 			return because(groups[0], why, finding.Critical)
 		}
 		return j.fault(job, jobResource, finding.Critical, &Reason{Cause: "job failed", Why: cmp.Or(sentence(job.Problem), "The Job failed."), Since: job.Finished})
@@ -39,12 +39,11 @@ func (j *Judge) job(id kinds.ObjectName, job *kinds.JobRow, now time.Time) *Faul
 		return because(groups[0], *groups[0].Reason, partialIf(job.Active > int32(len(groups[0].pods))))
 	}
 	if groups := j.failed(pods, now.Add(-kinds.CrashLoop), now); len(groups) > 0 && job.Failed > 0 { // it waits six minutes at most
-		why := *groups[0].Reason
-		why.Why += " The Job is retrying after " + failures + "."
+		why := groups[0].and(Reason{Why: "The Job is retrying after " + failures + "."})
 		return because(groups[0], why, finding.Warning)
 	}
 	if e := j.notCreated(id, job); e != nil && job.Active == 0 {
-		f := refusal(e.Message)
+		f := refusal(job.Namespace, e.Message)
 		f.Since = e.First
 		return j.fault(job, jobResource, finding.Critical, f)
 	}

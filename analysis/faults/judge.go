@@ -23,6 +23,20 @@ import (
 // workloads are the resources whose objects explain themselves by their pods.
 var workloads = []schema.GroupVersionResource{kinds.Deployments(), kinds.StatefulSets(), kinds.DaemonSets(), kinds.ReplicaSets(), kinds.Jobs()}
 
+// These judge workloads by their pods. There may be 150,000 of those, so the [Judge] applies them to each change.
+var (
+	workloadRule = rule{
+		judges: append([]string{"replicasets.apps", "jobs.batch"}, WithTemplates...),
+		inputs: inputs{
+			watches:   []schema.GroupVersionResource{kinds.Pods(), kinds.Events(), kinds.Nodes()},
+			scans:     []string{claims.Resource},
+			decidedBy: []string{"pods", "jobs.batch"},
+		},
+	}
+	deploymentRule = rule{judges: []string{"deployments.apps"}, inputs: inputs{watches: []schema.GroupVersionResource{kinds.ReplicaSets()}}}
+	cronJobRule    = rule{judges: []string{"cronjobs.batch"}, inputs: inputs{watches: []schema.GroupVersionResource{kinds.Jobs()}}}
+)
+
 // again is how often everything is judged again, because much depends on the time and on other objects.
 const again = 5 * time.Second
 
@@ -73,13 +87,18 @@ func (j *Judge) namespace(n *kinds.NamespaceRow, now time.Time) *Fault {
 	if n.Phase != "Terminating" || n.Blocked == "" || now.Sub(n.Deleted) <= patience {
 		return nil
 	}
-	return j.fault(n, spaceResource, finding.Info, &Reason{Cause: StuckDeletion, protected: true, Why: Blocked(n.Blocked, "objects in the namespace have"), Since: n.Deleted})
+	short := "deletion blocked"
+	if m := finalizers.FindStringSubmatch(n.Blocked); m != nil {
+		short += " by " + m[1]
+	}
+	return j.fault(n, spaceResource, finding.Info, &Reason{Cause: StuckDeletion, Short: short, protected: true,
+		Why: Blocked(n.Blocked, "objects in the namespace have"), Since: n.Deleted})
 }
 
 // continues keeps since when an object has had a fault, although its pods were replaced meanwhile.
 func (f *Fault) continues(before []*Fault) {
 	for _, was := range before {
-		if was.ID() == f.ID() && was.Cause == f.Cause && !was.Since.IsZero() && was.Since.Before(f.Since) {
+		if was.ID() == f.ID() && was.Symptom() == f.Symptom() && !was.Since.IsZero() && was.Since.Before(f.Since) {
 			f.Since = was.Since
 		}
 	}
@@ -124,6 +143,7 @@ var (
 func (j *Judge) fault(r feed.Row, of kinds.Resource, l finding.Severity, f *Reason) *Fault {
 	out := f.fault(*kinds.MetaOf(r), of, l)
 	out.Row = r
+	out.PodRow, _ = r.(*kinds.PodRow)
 	return out
 }
 
@@ -163,7 +183,19 @@ func (g group) isEvictionLoop() bool {
 
 // faulty returns the faults of the pods that have not ended.
 func (j *Judge) faulty(pods []*kinds.PodRow, now time.Time) []group {
-	return j.groups(pods, now, func(p *kinds.PodRow) bool { return !p.Ended() && PodHealth(p, now).Health.IsFault() })
+	return j.groups(pods, now, func(p *kinds.PodRow) bool {
+		return !p.Ended() && (PodHealth(p, now).Health.IsFault() || j.isStranded(p))
+	})
+}
+
+// isStranded reports whether a pod is being evicted from a lost node, which cannot confirm that however long one waits.
+func (j *Judge) isStranded(p *kinds.PodRow) bool {
+	if p.Class != kinds.PodTerminating {
+		return false
+	}
+
+	node := j.nodes[nodeNamed(p.Node)]
+	return node != nil && node.Lost && !node.Leaving
 }
 
 // failed returns what was wrong with the pods that have failed since some time.
@@ -213,9 +245,10 @@ func (j *Judge) workload(id kinds.ObjectName, w *kinds.WorkloadRow, now time.Tim
 	why, pod := j.byPods(w, pods, now)
 	if !w.AtStrength() && !j.lacksStatus(w) {
 		if refused := j.refused(id, w); refused != nil {
-			why, pod = refused, ""
+			why, pod = refused, nil
 		} else if why == nil {
 			why = j.byController(w, pods, now)
+			pod = firstWaiting(pods, why)
 		}
 	}
 	if why == nil {
@@ -223,12 +256,14 @@ func (j *Judge) workload(id kinds.ObjectName, w *kinds.WorkloadRow, now time.Tim
 	}
 	why.Since = earlier(why.Since, w.Down) // its pods may have been replaced since
 	f := j.fault(w, kinds.ResourceOf(workloadGVR(w.Kind)), levelOf(w, pods, now), why)
-	f.Pod = pod
+	if pod != nil {
+		f.Pod, f.PodRow = pod.Name, pod
+	}
 	return f
 }
 
 // byPods returns the worst fault of the pods of a workload, and a pod that has it.
-func (j *Judge) byPods(w *kinds.WorkloadRow, pods []*kinds.PodRow, now time.Time) (*Reason, string) {
+func (j *Judge) byPods(w *kinds.WorkloadRow, pods []*kinds.PodRow, now time.Time) (*Reason, *kinds.PodRow) {
 	groups := j.faulty(pods, now)
 	if len(groups) == 0 && w.Ready < w.Desired && !slices.ContainsFunc(pods, moving) { // its pods may fail as fast as they are made
 		groups = slices.DeleteFunc(j.failed(pods, now.Add(-kinds.CrashLoop), now), func(g group) bool { return len(g.pods) < 2 })
@@ -237,19 +272,19 @@ func (j *Judge) byPods(w *kinds.WorkloadRow, pods []*kinds.PodRow, now time.Time
 		groups = slices.DeleteFunc(j.failed(pods, now.Add(-kinds.CrashLoop), now), func(g group) bool { return !g.isEvictionLoop() })
 	}
 	if len(groups) == 0 {
-		return nil, ""
+		return nil, nil
 	}
 	g := groups[0]
 	why := *g.Reason
 	if len(groups) > 1 {
-		why.node = "" // the node does not explain everything
+		why = why.apartFromNode()
 	}
 	if w.AtStrength() && why.Cause == NodeLost && g.pods[0].Class == kinds.PodTerminating {
 		why.Why = "Node " + g.pods[0].Node + " is down, and an old pod is stuck on it. All current pods are ready."
 	} else if all := countPods(w, g.pods); all > 1 {
 		why = why.of(fmt.Sprintf("%d of %s", len(g.pods), figure.Plural(all, "pod")))
 	}
-	return &why, g.pods[0].Name
+	return &why, g.pods[0]
 }
 
 // countPods returns how many pods a workload has. Its status leaves out those that have ended or are being deleted.
@@ -273,11 +308,11 @@ func (j *Judge) byController(w *kinds.WorkloadRow, pods []*kinds.PodRow, now tim
 
 	switch {
 	case w.Problem != "":
-		return &Reason{Cause: "rollout", Why: sentence(w.Problem), Since: since}
+		return j.stalledRollout(w, pods, since, now)
 	case slices.ContainsFunc(pods, moving), now.Sub(w.Changed) < patience: // it is too early to call that a fault
 		return nil
 	case w.Observed < w.Generation:
-		return &Reason{Cause: "no controller", Since: since, Why: "The controller has not observed the latest generation. Check kube-controller-manager."}
+		return &Reason{Cause: "no controller", Short: "not observed by its controller", Since: since, Why: "The controller has not observed the latest generation. Check kube-controller-manager."}
 	case w.Ready >= w.Desired:
 		return nil
 	case blind && unread.Level != coverage.Forbidden:
@@ -288,7 +323,7 @@ func (j *Judge) byController(w *kinds.WorkloadRow, pods []*kinds.PodRow, now tim
 		return nil
 	}
 	why := &Reason{Cause: MissingPods, Since: since, Why: missing + " missing.", silent: "The controller"}
-	why.addEvent(nil, j.eventCoverage(w.Namespace))
+	why.addEvent(currentWarning(j.eventsAbout(w.ObjectName(), w), now), j.eventCoverage(w.Namespace))
 	return why
 }
 

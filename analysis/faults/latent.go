@@ -8,8 +8,6 @@ import (
 	"fathom/analysis/needs"
 	"fathom/internal/coverage"
 	"fathom/internal/finding"
-	"fathom/watchers"
-	"fathom/watchers/encoded"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -17,34 +15,36 @@ import (
 // MissingReference is the cause of a workload whose pods may run, but whose next pod cannot start.
 const MissingReference = "missing reference"
 
+const wrongAddressCause = "wrong address"
+
 // WithTemplates are the resources whose pod templates are checked. Their rows do not have these, so they are scanned.
 var WithTemplates = []string{"deployments.apps", "statefulsets.apps", "daemonsets.apps", "cronjobs.batch"}
 
 var cronJobResource = kinds.ResourceOf(kinds.CronJobs())
 
-func (s *sweep) scanTemplates(ctx context.Context, of kinds.Resource) (k Scanned, err error) {
-	var templates needs.Templates
+// templateRule finds what running pods do not show: objects that the next pod lacks, and addresses that lead nowhere.
+var templateRule = rule{judges: WithTemplates, start: startTemplates}
 
-	const annotations, managedFields = 12, 17
-	cut := encoded.Cut{encoded.Metadata: encoded.Drop(annotations, managedFields)}
-
-	if read := s.list(ctx, of, watchers.AsTyped(of.Kind, cut, templates.Add)); read.Level() == coverage.Failed {
-		return k, read.Err
-	}
-
-	s.CheckTemplates(ctx, of, templates, &k)
-	return k, nil
+// templateReport is what is wrong with a template.
+type templateReport struct {
+	*needs.Report
+	blocked *Reason // a connection; may be nil
 }
 
-// CheckTemplates adds to the scan of a resource what is wrong with its templates.
-func (s *sweep) CheckTemplates(ctx context.Context, of kinds.Resource, templates needs.Templates, k *Scanned) {
-	k.reports = map[kinds.ObjectName]*needs.Report{}
+func startTemplates(s *sweep, of kinds.Resource) pass {
+	var templates needs.Templates
 
-	for _, report := range needs.Check(ctx, s.Hub, templates) {
-		if !report.Clean() || of.GVR == kinds.CronJobs() { // which the judge does not watch; see refusedJob
-			k.reports[of.NameOf(report)] = report
+	return pass{takeAny: templates.Add, finish: func(ctx context.Context, k *Scanned) {
+		reports := needs.Check(ctx, s.Hub, templates)
+		blocked := s.findBlockedCalls(ctx, reports)
+		k.reports = map[kinds.ObjectName]*templateReport{}
+
+		for _, report := range reports {
+			if !report.Clean() || blocked[report] != nil || of.GVR == kinds.CronJobs() { // which the judge does not watch; see refusedJob
+				k.reports[of.NameOf(report)] = &templateReport{report, blocked[report]}
+			}
 		}
-	}
+	}}
 }
 
 // rescanEdited makes a kind due when a workload with a latent fault has been edited, which may have fixed it.
@@ -52,7 +52,7 @@ func (s *sweep) rescanEdited() {
 	for _, result := range s.Results() {
 		generations := map[string]int64{}
 		for _, report := range result.Found.reports {
-			if len(report.Unmet)+len(report.Addresses) > 0 {
+			if len(report.Unmet)+len(report.Addresses) > 0 || report.blocked != nil {
 				generations[report.ID()] = report.Generation
 			}
 		}
@@ -74,7 +74,7 @@ func (s *sweep) rescanEdited() {
 func scanOf(id kinds.ObjectName) string { return strings.ToLower(id.Kind) + "s." + id.Group }
 
 // reportOn returns nil if nothing is known against a template, or its workload has since been replaced or scaled to 0.
-func (v *Verdicts) reportOn(id kinds.ObjectName) *needs.Report {
+func (v *Verdicts) reportOn(id kinds.ObjectName) *templateReport {
 	report := v.scanned[scanOf(id)].Found.reports[id]
 	if report == nil || id.Kind == cronJobResource.Kind {
 		return report
@@ -103,12 +103,14 @@ func (v *Verdicts) latentFault(id kinds.ObjectName) *Fault {
 
 	switch refused := v.refusedJob(id, report); {
 	case len(report.Unmet) > 0 && (settled || isWorkload && w.Ready > 0):
-		why = Reason{Cause: MissingReference, Why: cannotStart(report.Unmet) + quotaOf(report.Unmet)}
+		why = cannotStart(report.Unmet).and(quotaOf(report.Unmet))
 	case refused != nil:
 		why = *refused
 	case len(report.Addresses) > 0 && settled:
-		why = Reason{Cause: "wrong address", Why: leadsNowhere(report.Addresses)}
+		why = leadsNowhere(report.Addresses)
 		level = finding.Info // the program may not use the variable
+	case report.blocked != nil && settled:
+		why, level = *report.blocked, finding.Info
 	default:
 		return nil
 	}
@@ -122,7 +124,7 @@ func (v *Verdicts) latentFault(id kinds.ObjectName) *Fault {
 	return f
 }
 
-// refusedJob says why a CronJob's latest Job was not created, if a quota is the reason.
+// refusedJob says why a CronJob's latest Job was not created.
 func (v *Verdicts) refusedJob(id kinds.ObjectName, cronJob feed.Row) *Reason {
 	event := v.judge.events[id]["FailedCreate"]
 	if id.Kind != cronJobResource.Kind || event == nil || !about(event, cronJob) || isGap(v.judge.missing(id.Namespace, kinds.Jobs())) {
@@ -136,12 +138,16 @@ func (v *Verdicts) refusedJob(id kinds.ObjectName, cronJob feed.Row) *Reason {
 	}
 
 	_, said, exceeded := strings.Cut(event.Message, "exceeded quota: ")
+	if !exceeded && isCurrentWarning(event, v.now) {
+		return &Reason{Cause: "job refused", Since: event.First, Why: "The next Job cannot be created: " + withPeriod(event.Message)}
+	}
 	if !exceeded {
 		return nil
 	}
 
 	quota, numbers, _ := strings.Cut(said, ", ")
-	return &Reason{Cause: "quota", Since: event.First, Why: "ResourceQuota " + quota + " is blocking the next Job (" + numbers + ")."}
+	return &Reason{Cause: "quota", Since: event.First, Culprit: coreObject("ResourceQuota", id.Namespace, quota),
+		Why: "ResourceQuota " + quota + " is blocking the next Job (" + numbers + ")."}
 }
 
 // latentFaults returns the faults of the templates that are no part of the other faults.
@@ -180,26 +186,27 @@ func (v *Verdicts) withTemplate(f *Fault) *Fault {
 		return f
 	}
 
-	out := *f
-
-	untold := slices.DeleteFunc(slices.Clone(report.Unmet), func(p needs.Problem) bool {
-		return (f.Cause == "configuration" || f.Cause == Volume) && strings.Contains(f.Why, p.Object.Name)
-	})
-	if len(untold) > 0 {
-		out.Why += " " + cannotStart(untold)
-		out.Severity = max(out.Severity, finding.Warning)
-		out.node = "" // the node does not explain everything
-	}
-	out.Why += quotaOf(report.Unmet)
-
-	if addresses := slices.Concat(report.Addresses, report.Doubtful); len(addresses) > 0 && slices.Contains(connectionSymptoms, f.Cause) {
-		out.Why += " " + leadsNowhere(addresses)
-	}
-	if len(report.PullSecrets) > 0 && f.Cause == imagePullCause && !strings.Contains(f.Why, pullSecretsNotFound) {
-		out.Why += " " + needs.Describe(report.PullSecrets)
+	why, level := f.reason, f.Severity
+	untold := func(problems []needs.Problem) []needs.Problem {
+		return slices.DeleteFunc(slices.Clone(problems), func(p needs.Problem) bool { return f.Names(p.Object) })
 	}
 
-	return &out
+	if unmet := untold(report.Unmet); len(unmet) > 0 {
+		why, level = why.and(cannotStart(unmet)).apartFromNode(), max(level, finding.Warning)
+	}
+	why = why.and(quotaOf(report.Unmet))
+
+	if addresses := slices.Concat(report.Addresses, report.Doubtful); len(addresses) > 0 && f.MayBeVictim() {
+		why = why.and(leadsNowhere(addresses))
+	}
+	if report.blocked != nil && f.MayBeVictim() {
+		why = why.and(*report.blocked)
+	}
+	if secrets := untold(report.PullSecrets); len(secrets) > 0 && f.Cause == imagePullCause {
+		why = why.and(Reason{Why: needs.Describe(secrets), Culprit: secrets[0].Object})
+	}
+
+	return f.restated(why, level)
 }
 
 // unlessUnchecked withdraws the pass of a workload whose template could not be checked. Only a failed read does:
@@ -219,21 +226,22 @@ func (v *Verdicts) unlessUnchecked(verdict finding.Verdict, id kinds.ObjectName)
 	return verdict
 }
 
-func cannotStart(unmet []needs.Problem) string {
-	return "New pods cannot start: " + needs.Describe(unmet)
+func cannotStart(unmet []needs.Problem) Reason {
+	return Reason{Cause: MissingReference, Short: unmet[0].Short, Why: "New pods cannot start: " + needs.Describe(unmet), Culprit: unmet[0].Object}
 }
 
-func leadsNowhere(addresses []needs.Problem) string {
-	return "Environment " + needs.Describe(addresses) + quotaOf(addresses)
+func leadsNowhere(addresses []needs.Problem) Reason {
+	why := Reason{Cause: wrongAddressCause, Short: addresses[0].Short, Why: sentence(needs.Describe(addresses)), Culprit: addresses[0].Object}
+	return why.and(quotaOf(addresses))
 }
 
-// quotaOf returns a sentence to append, or "".
-func quotaOf(problems []needs.Problem) string {
+// quotaOf returns the zero reason unless a ResourceQuota prevents creating what is missing.
+func quotaOf(problems []needs.Problem) Reason {
 	for _, p := range problems {
 		if p.Quota != "" {
-			return " " + p.Quota
+			return Reason{Why: p.Quota}
 		}
 	}
 
-	return ""
+	return Reason{}
 }

@@ -24,7 +24,7 @@ import (
 type listJudge struct {
 	finder   Finder
 	of       kinds.Resource
-	scans    []string       // the full names of the resources that it reads in turn
+	plan     inputs
 	triggers []watchers.Key // after a change of these, it reads its own resource again
 
 	news     atomic.Bool
@@ -36,37 +36,18 @@ type listJudge struct {
 
 // ForList returns the judge for the list of a resource in some namespaces. Pods and nodes need none: see [PodHealth] and [OfNode].
 func ForList(h *watchers.Hub, of kinds.Resource, namespace string) watchers.Judge {
-	l := &listJudge{finder: NewFinder(h, namespace, false), of: of}
-	in := func(gvr schema.GroupVersionResource) watchers.Key {
-		return watchers.Key{GVR: gvr, Namespace: namespace}
+	l := &listJudge{finder: NewFinder(h, namespace), of: of, plan: planFor(of)}
+	for _, gvr := range l.plan.triggers {
+		l.triggers = append(l.triggers, watchers.Key{GVR: gvr, Namespace: namespace})
 	}
-	var watched []schema.GroupVersionResource
-	ofPods := []schema.GroupVersionResource{kinds.Pods(), kinds.Events(), kinds.Nodes(), of.GVR}
-	switch of.GVR {
-	case kinds.Namespaces():
-	case kinds.Deployments():
-		watched, l.scans = append(ofPods, kinds.ReplicaSets()), []string{claims.String(), scannedWith(of)}
-	case kinds.StatefulSets(), kinds.DaemonSets():
-		watched, l.scans = ofPods, []string{claims.String(), scannedWith(of)}
-	case kinds.ReplicaSets(), kinds.Jobs():
-		watched, l.scans = ofPods, []string{claims.String()}
-	case kinds.CronJobs():
-		watched, l.scans, l.triggers = append(ofPods, kinds.Jobs()), []string{claims.String(), scannedWith(of)}, []watchers.Key{in(of.GVR)}
-	case kinds.Services(), kinds.Ingresses():
-		watched, l.scans = []schema.GroupVersionResource{kinds.Pods()}, []string{scannedWith(of)}
-		l.triggers = []watchers.Key{in(of.GVR), in(kinds.Services()), in(kinds.EndpointSlices())}
-	default:
-		if of.GVR.GroupResource() == claims {
-			watched = append(watched, kinds.Events())
-		}
-		l.scans, l.triggers = []string{scannedWith(of)}, []watchers.Key{in(of.GVR)}
-	}
-	maps.DeleteFunc(l.finder.parts, func(k watchers.Key, _ func(before, after feed.Row)) bool { return !slices.Contains(watched, k.GVR) })
-	if slices.Contains(watched, kinds.Nodes()) {
+	maps.DeleteFunc(l.finder.parts, func(k watchers.Key, _ func(before, after feed.Row)) bool {
+		return !slices.Contains(l.plan.watches, k.GVR)
+	})
+	if slices.Contains(l.plan.watches, kinds.Nodes()) {
 		l.finder.ExplainPending()
 	}
 	l.finder.KeepAll, l.finder.Seldom = true, nil
-	l.finder.Only = func(r cluster.Resource) bool { return slices.Contains(l.scans, r.FullName()) }
+	l.finder.Only = func(r cluster.Resource) bool { return slices.Contains(l.plan.scans, r.FullName()) }
 	return l
 }
 
@@ -75,7 +56,7 @@ func (l *listJudge) Keys() []watchers.Key { return append(l.finder.Keys(), l.tri
 
 // Run implements [watchers.Judge].
 func (l *listJudge) Run(ctx context.Context, changed func()) {
-	if len(l.scans) > 0 {
+	if len(l.plan.scans) > 0 {
 		l.finder.Run(ctx, func() { l.news.Store(true); changed() })
 	}
 }
@@ -96,7 +77,7 @@ func (l *listJudge) Take(in watchers.Inputs, affected func(name string)) (all, c
 		l.finder.Changed(schema.ParseGroupResource(scannedWith(l.of)))
 	}
 	read := l.finder.Progress() // before the results, so that it never runs ahead of them
-	complete = (len(l.scans) == 0 || read.Done || read.Err != nil)
+	complete = (len(l.plan.scans) == 0 || read.Done || read.Err != nil)
 	for _, u := range j.unread {
 		complete = complete && !u.loading
 	}
@@ -136,13 +117,10 @@ func (l *listJudge) Verdict(r feed.Row) finding.Verdict {
 // Gaps implements [watchers.Judge].
 func (l *listJudge) Gaps() []coverage.Gap { return l.gaps }
 
-// onlyForIngresses are read by the scan of Services, whose own verdicts do not depend on them.
-var onlyForIngresses = []string{"secrets", "ingressclasses.networking.k8s.io", "endpointslices.discovery.k8s.io"}
-
 func (l *listJudge) findGaps(in watchers.Inputs, ofScans []coverage.Gap) []coverage.Gap {
 	gaps := slices.DeleteFunc(ofScans, func(gap coverage.Gap) bool {
 		isOtherAPIGroup := strings.Contains(gap.Resource, "/")
-		return isOtherAPIGroup || slices.Contains(onlyForIngresses, gap.Resource) && l.of == serviceResource
+		return isOtherAPIGroup || slices.Contains(l.plan.ignores, gap.Resource)
 	})
 
 	for key := range l.finder.parts {
@@ -156,22 +134,10 @@ func (l *listJudge) findGaps(in watchers.Inputs, ofScans []coverage.Gap) []cover
 	}
 
 	for i := range gaps {
-		gaps[i].Optional = gaps[i].Optional || l.onlyExplains(gaps[i].Resource)
+		if resource := gaps[i].Resource; resource != fullName(l.of) && l.plan.onlyExplains(resource) {
+			gaps[i].Optional = true
+		}
 	}
 
 	return gaps
-}
-
-// onlyExplains reports whether a resource gives the cause of a fault, but does not decide whether there is one.
-func (l *listJudge) onlyExplains(resource string) bool {
-	switch {
-	case resource == l.of.GVR.GroupResource().String():
-		return false
-	case l.of == ingressResource:
-		return resource != "services" && !slices.Contains(onlyForIngresses, resource)
-	case l.of.GVR == kinds.CronJobs(), slices.Contains(workloads, l.of.GVR):
-		return resource != "pods" && resource != "jobs.batch"
-	default:
-		return resource == "events"
-	}
 }

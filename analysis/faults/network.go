@@ -21,19 +21,28 @@ import (
 	"fathom/watchers/kinds"
 )
 
-// networkRules applies the rules of :routes, :path and :certs to the objects of a kind, during its scan.
-// Ingresses are judged with the Services instead.
+// routeRule applies the rules of :routes, :path and :certs to the objects of a kind. Ingresses are judged with the Services instead.
+var routeRule = rule{start: func(s *sweep, of kinds.Resource) pass {
+	n := &networkRules{sweep: s, of: of}
+	return pass{take: n.take, finish: n.addTo}
+}}
+
 type networkRules struct {
 	sweep *sweep
 	of    kinds.Resource
 
 	routes   []routeObject
+	routers  []*refs.Object
 	secrets  map[types.NamespacedName]*tlsSecret
 	roots    []types.NamespacedName // the ConfigMaps with the trust roots of meshes
 	suspects []*suspect
 }
 
 func (n *networkRules) take(o *unstructured.Unstructured) {
+	if refs.LeadsToServices(n.of.GVR.Group, n.of.Kind) {
+		n.routers = append(n.routers, refs.ObjectOf(n.of, o, n.sweep.Namespace))
+	}
+
 	switch {
 	case o.GetDeletionTimestamp() != nil, n.of.Kind == ingressResource.Kind:
 	case network.HasRoutes(n.of):
@@ -56,7 +65,7 @@ func (n *networkRules) addTo(ctx context.Context, k *Scanned) {
 	routes := slices.DeleteFunc(n.routes, func(o routeObject) bool { return reported[o.ID()] })
 	n.sweep.judgeRoutes(ctx, k, n.of, routes, n.sweep.readServiceVerdicts(ctx))
 
-	if len(n.secrets) > 0 && !n.sweep.certificates.never {
+	if len(n.secrets) > 0 && !n.sweep.certificates.forGateways().isUnused() {
 		_, _ = n.sweep.absent(ctx, n.secrets) // for their versions; the controller reports a missing one
 		n.suspects = n.sweep.certificates.forGateways().expired(ctx, n.sweep.Hub, n.secrets)
 	}
@@ -68,6 +77,7 @@ func (n *networkRules) addTo(ctx context.Context, k *Scanned) {
 		k.suspects = add(k.suspects, x)
 	}
 
+	k.routers = n.routers
 	k.mute = k.mute && len(n.routes)+len(n.suspects) == 0
 }
 

@@ -58,7 +58,8 @@ func nodeReason(n *kinds.NodeRow, now time.Time) (*Reason, finding.Severity) {
 	case n.Lost && strings.Contains(n.ReadyMessage, "never posted"):
 		return &Reason{Cause: NodeLost, Why: "Kubelet never posted node status.", Since: n.Since}, finding.Critical
 	case n.Lost:
-		return &Reason{Cause: NodeLost, Why: "Kubelet stopped posting node status. The node is down or cannot reach the API server.", Since: n.Since}, finding.Critical
+		return &Reason{Cause: NodeLost, Short: "kubelet stopped posting status",
+			Why: "Kubelet stopped posting node status. The node is down or cannot reach the API server.", Since: n.Since}, finding.Critical
 	case !n.Ready:
 		return &Reason{Cause: "node not ready", Why: "Not ready: " + withPeriod(cmp.Or(n.ReadyMessage, "the kubelet reports no reason")), Since: n.Since}, finding.Critical
 	}

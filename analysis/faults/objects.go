@@ -2,12 +2,14 @@ package faults
 
 import (
 	"cmp"
+	"context"
 	"math"
 	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 
 	"fathom/analysis/refs"
 	"fathom/analysis/status"
@@ -18,18 +20,66 @@ import (
 	"fathom/watchers/kinds"
 )
 
+// statusRule judges an object of any kind by what it says about itself.
+var statusRule = rule{start: startStatuses}
+
+func startStatuses(s *sweep, of kinds.Resource) pass {
+	var suspects []*suspect
+	var objects, withStatus int
+	others := map[string]calm{}
+	protected := map[*suspect]*unstructured.Unstructured{}
+	now := s.Hub.Now()
+
+	take := func(o *unstructured.Unstructured) {
+		objects++
+		if _, has := o.Object["status"]; has {
+			withStatus++
+		}
+
+		switch x, verdict := suspicion(o, of); {
+		case x != nil:
+			x.readAt = now
+			suspects = append(suspects, x)
+			if x.saw.protected {
+				protected[x] = o
+			}
+		case s.KeepAll:
+			m := kinds.Meta{UID: string(o.GetUID()), Namespace: o.GetNamespace(), Name: o.GetName()}
+			others[m.ID()] = calm{verdict, o.GetResourceVersion()}
+		}
+	}
+
+	finish := func(ctx context.Context, k *Scanned) {
+		holders := refs.Holders{Reader: s.Hub}
+		for x, o := range protected {
+			x.saw = deleting(o, holders.Protection(ctx, of, o))
+		}
+
+		k.suspects, k.others, k.mute = suspects, others, objects > 0 && withStatus == 0
+	}
+
+	// :xray reads CronJobs typed, as it does all kinds with a pod template.
+	takeAny := func(o watchers.Object) {
+		if fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o); err == nil {
+			take(&unstructured.Unstructured{Object: fields})
+		}
+	}
+
+	return pass{takeAny: takeAny, finish: finish}
+}
+
 // suspect is an object that is not as it should be. It only counts as a fault after a while, because most objects are not ready at once.
 type suspect struct {
 	kinds.Meta
-	of      kinds.Resource
-	row     feed.Row // nil if it has no typed row
-	level   finding.Severity
-	saw     Reason
-	readAt  time.Time
-	grace   time.Duration      // how long it may stay like this
-	until   time.Time          // from when on it is history, if ever
-	partOf  []kinds.ObjectName // watched objects: if one of them has a fault, it is the same one
-	affects []kinds.ObjectName // see [Fault]
+	of                 kinds.Resource
+	row                feed.Row // nil if it has no typed row
+	level              finding.Severity
+	saw                Reason
+	readAt             time.Time
+	grace              time.Duration      // how long it may stay like this
+	until              time.Time          // from when on it is history, if ever
+	partOf             []kinds.ObjectName // watched objects: if one of them has a fault, it is the same one
+	affects, standsFor []kinds.ObjectName // see [Fault]
 
 	meanwhile    finding.Verdict // while it is no fault
 	onlyIfWarned bool            // it is a fault only if an event says so
@@ -71,7 +121,7 @@ func suspicion(o *unstructured.Unstructured, of kinds.Resource) (*suspect, findi
 		s.saw = deleting(o, refs.Protection(o))
 		s.finalizers = o.GetFinalizers()
 		if said := watchers.TextAt(o.Object, "status", "detachError", "message"); said != "" { // deleting an attachment is what detaches it
-			s.level, s.saw.Why = finding.Critical, "Failed to detach the volume: "+said
+			s.level, s.saw.Short, s.saw.Why = finding.Critical, "", "Failed to detach the volume: "+said
 		}
 		s.partOf = []kinds.ObjectName{{Kind: "Namespace", Name: s.Namespace}}
 		return s, finding.Verdict{}
@@ -95,6 +145,9 @@ func suspicion(o *unstructured.Unstructured, of kinds.Resource) (*suspect, findi
 		s.saw.silent = "The controller"
 	}
 	s.saw.Since = cmp.Or(s.saw.Since, s.Created)
+	if name := watchers.TextAt(o.Object, "spec", "service", "name"); of.Kind == "APIService" && name != "" {
+		s.saw.Culprit = refs.Service(watchers.TextAt(o.Object, "spec", "service", "namespace"), name)
+	}
 	if to, ok := refs.ScaleTarget(o); ok {
 		s.affects = []kinds.ObjectName{to}
 	}
@@ -122,7 +175,7 @@ func (s *suspect) verdictWithoutEvents(now time.Time) finding.Verdict {
 
 	meanwhile := s.meanwhile
 	if meanwhile.Health == finding.Progressing {
-		meanwhile.Why = cmp.Or(meanwhile.Why, s.saw.Why)
+		meanwhile.Why = cmp.Or(meanwhile.Why, s.saw.text())
 	}
 
 	return meanwhile
@@ -131,7 +184,8 @@ func (s *suspect) verdictWithoutEvents(now time.Time) finding.Verdict {
 // deleting says why an object that is being deleted is still there. protection is that of [refs.Holders].
 func deleting(o *unstructured.Unstructured, protection string) Reason {
 	why := cmp.Or(protection, "Deletion is blocked by finalizers: "+strings.Join(o.GetFinalizers(), ", ")+".")
-	return Reason{Cause: StuckDeletion, Since: o.GetDeletionTimestamp().Time, Why: why, protected: protection != ""}
+	short := "deletion blocked by " + strings.Join(o.GetFinalizers(), ", ")
+	return Reason{Cause: StuckDeletion, Short: short, Since: o.GetDeletionTimestamp().Time, Why: why, protected: protection != ""}
 }
 
 // unbound says why a claim has no volume. It returns nil if it has one.

@@ -104,5 +104,5 @@ func listClaimUsers(ctx context.Context, r watchers.Reader, selections []string,
 
 // mayAwaitVolume reports whether it is the fault of a pod that has a node, and of which a claim may know more than its events.
 func (f *Fault) mayAwaitVolume() bool {
-	return f.Cause == Volume && f.noVolume == "" || f.Cause == doesNotStart
+	return f.Cause == Volume && f.reason.noVolume == "" || f.Cause == doesNotStart
 }

@@ -19,7 +19,7 @@ func TestAnObstacleIsOnlyAFaultIfItWasSeenToLast(t *testing.T) {
 			spec: {nodeName: a, volumes: [{name: v, persistentVolumeClaim: {claimName: data}}]}, status: {phase: Pending}}`).Hub(t)
 	bound := map[types.NamespacedName]boundClaim{{Namespace: "x", Name: "data"}: {volume: "pv"}}
 	for seenAfter, want := range map[time.Duration]bool{time.Second: false, patience: true} {
-		found := newSweep(h, "x", false).obstructed(t.Context(), kinds.Resource{}, bound, made.Add(seenAfter))
+		found := newSweep(h, "x").obstructed(t.Context(), kinds.Resource{}, bound, made.Add(seenAfter))
 		if len(found) != 1 || (found[0].reason(nil, coverage.Complete, made.Add(2*patience)) != nil) != want {
 			t.Errorf("seen after %v: %+v", seenAfter, found)
 		}

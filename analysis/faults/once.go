@@ -1,15 +1,16 @@
 package faults
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"fathom/analysis/needs"
-	"fathom/cluster"
 	"fathom/internal/finding"
 	"fathom/watchers"
 	"fathom/watchers/feed"
@@ -17,118 +18,170 @@ import (
 	"fathom/watchers/scan"
 )
 
-// Once judges one object without watching anything. row is nil if its kind has no typed rows, and o is only needed then, and to
-// check a pod template. known are the rows that the caller has read: the events about it, and its pods.
-// It reads what else the verdict depends on, but of Secrets only metadata. If a pod explains a fault, that is returned too.
-func Once(ctx context.Context, h *watchers.Hub, of kinds.Resource, row feed.Row, o *unstructured.Unstructured, now time.Time, known ...feed.Row) (finding.Verdict, *kinds.PodRow) {
-	typed := row != nil
-	if !typed {
+// Once judges one object without watching anything. row is nil if its kind has no typed rows; without o, only the rules
+// for rows are applied. known are the rows that the caller has read: the events about it, and its pods.
+// It reads what else the verdict depends on, but of Secrets only metadata. The fault is nil if there is none.
+func Once(ctx context.Context, h *watchers.Hub, of kinds.Resource, row feed.Row, o *unstructured.Unstructured, now time.Time, known ...feed.Row) (finding.Verdict, *Fault) {
+	if row == nil {
 		row = &watchers.TableRow{Meta: kinds.MetaFrom(o)}
 	}
-	f := NewFinder(h, row.GetNamespace(), false)
-	f.KeepAll = true
-	var pods []*kinds.PodRow
-	take := func(rows ...feed.Row) {
-		for _, r := range rows {
-			if p, ok := r.(*kinds.PodRow); ok {
-				pods = append(pods, p)
-			}
-			f.add(r)
-		}
+
+	one := &single{Finder: NewFinder(h, row.GetNamespace()), of: of, row: row, now: now, scanned: map[string]scan.Result[Scanned]{}}
+	one.KeepAll, one.forOne = true, true
+
+	one.take(append(known, row))
+	one.readDependents(ctx)
+	if o != nil {
+		one.runPasses(ctx, o)
 	}
-	read := func(q watchers.Query) (rows []feed.Row, whole bool) { return f.readFirstPage(ctx, h, q) }
-	ownedBy := func(by kinds.ObjectName) func(feed.Row) bool {
-		return func(r feed.Row) bool { return kinds.OwnerOf(r) == by }
+	one.readExplanations(ctx)
+
+	verdicts := one.Verdicts(now, one.scanned)
+	return verdicts.Of(of, row), verdicts.faultOf(of, row)
+}
+
+// single reads for one object what the watches and scans of its list would deliver.
+type single struct {
+	Finder
+	of      kinds.Resource
+	row     feed.Row
+	now     time.Time
+	pods    []*kinds.PodRow
+	scanned map[string]scan.Result[Scanned]
+}
+
+func (s *single) take(rows []feed.Row) {
+	for _, row := range rows {
+		if pod, ok := row.(*kinds.PodRow); ok {
+			s.pods = append(s.pods, pod)
+		}
+		s.add(row)
 	}
-	take(append(known, row)...)
-	scanned := map[string]scan.Result[Scanned]{}
-	var own scan.Result[Scanned]
-	switch r := row.(type) {
-	case *kinds.ServiceRow, *kinds.IngressRow:
-		services, allServices := read(watchers.Query{GVR: kinds.Services(), Namespace: f.Namespace})
-		if _, isService := r.(*kinds.ServiceRow); isService && !allServices { // the others only help to find a typo
-			services, allServices = []feed.Row{r}, true
+}
+
+// read takes the first page of a list.
+func (s *single) read(ctx context.Context, q watchers.Query) []feed.Row {
+	if q.GVR != kinds.Nodes() {
+		q.Namespace = s.Namespace
+	}
+
+	rows, _ := s.readFirstPage(ctx, s.Hub, q)
+	s.take(rows)
+
+	return rows
+}
+
+func (s *single) readJobsOf(ctx context.Context, cronJob kinds.ObjectName) []feed.Row {
+	return s.read(ctx, watchers.Query{GVR: kinds.Jobs(), Match: func(r feed.Row) bool { return kinds.OwnerOf(r) == cronJob }})
+}
+
+func (s *single) readEvents(ctx context.Context, fields string) {
+	s.read(ctx, watchers.Query{GVR: kinds.Events(), Fields: fields})
+}
+
+// readDependents reads the pods and Jobs that decide about a workload.
+func (s *single) readDependents(ctx context.Context) {
+	switch r := s.row.(type) {
+	case *kinds.WorkloadRow:
+		if len(s.pods) == 0 && r.Desired > 0 {
+			s.read(ctx, watchers.Query{GVR: kinds.Pods(), Labels: r.Selector})
 		}
-		pods, allPods := read(watchers.Query{GVR: kinds.Pods(), Namespace: f.Namespace})
-		if gap := f.missing(f.Namespace, kinds.Pods(), kinds.Services()); isGap(gap) && (!allServices || !allPods) {
-			return unknownWithout(gap), nil
-		}
-		if !allServices || !allPods {
-			return finding.Verdict{Finding: finding.Finding{Why: "Health unknown: some Services or pods in the namespace could not be read."}}, nil
-		}
-		ingresses, ingressRead := watchers.ListObjects(ctx, h, watchers.Query{GVR: kinds.Ingresses(), Namespace: f.Namespace, FirstPage: true})
-		var all []*kinds.ServiceRow
-		for _, s := range services {
-			all = append(all, s.(*kinds.ServiceRow))
-		}
-		own.Found = f.routes(ctx, all, ingresses, pods)
-		own.Found.gap = gapOf(ingressRead)
-		if _, isService := r.(*kinds.ServiceRow); isService && o != nil {
-			selectorTimes{r.ID(): selectorWritten(o)}.dateMismatches(own.Found.suspects)
-		}
+
 	case *kinds.JobRow:
-		if len(pods) == 0 && r.Finished.IsZero() { // as for a workload
-			read(watchers.Query{GVR: kinds.Pods(), Namespace: f.Namespace, Labels: r.Selector})
+		if len(s.pods) == 0 && r.Finished.IsZero() {
+			s.read(ctx, watchers.Query{GVR: kinds.Pods(), Labels: r.Selector})
 		}
 		if r.Owner.Kind == "CronJob" && r.Status == "Failed" {
-			runs, _ := read(watchers.Query{GVR: kinds.Jobs(), Namespace: f.Namespace, Match: ownedBy(r.Owner)})
-			take(runs...)
+			s.readJobsOf(ctx, r.Owner)
 		}
-	case *kinds.WorkloadRow:
-		if len(pods) == 0 && r.Desired > 0 { // to learn whether there are none, or they cannot be read
-			read(watchers.Query{GVR: kinds.Pods(), Namespace: f.Namespace, Labels: r.Selector})
-		}
-		if o != nil {
-			var templates needs.Templates
-			templates.Add(o)
-			f.CheckTemplates(ctx, of, templates, &own.Found)
-		}
-	case *kinds.CronJobRow:
-		runs, _ := read(watchers.Query{GVR: kinds.Jobs(), Namespace: f.Namespace, Match: ownedBy(of.NameOf(r))})
-		take(runs...)
-		if slices.ContainsFunc(runs, func(run feed.Row) bool { return f.jobHealth(run.(*kinds.JobRow)).Health != finding.Resting }) {
-			all, _ := read(watchers.Query{GVR: kinds.Pods(), Namespace: f.Namespace, Labels: batchv1.JobNameLabel})
-			take(all...)
-		}
-	}
-	if !typed || of.GVR == kinds.CronJobs() {
-		own.Found, own.Err = f.Objects(ctx, of, func(take func(*unstructured.Unstructured)) error { take(o); return nil })
-	}
-	scanned[scannedWith(of)] = own
-	if len(pods) > 1 && f.Verdicts(now, scanned).fault(of, row) != nil { // they tell which pods have the same fault
-		events, _ := read(watchers.Query{GVR: kinds.Events(), Namespace: f.Namespace, Fields: "type=Warning,involvedObject.kind=Pod"})
-		take(events...)
 
-		if slices.ContainsFunc(pods, func(p *kinds.PodRow) bool { return p.Restarts > 0 }) {
-			kills, _ := read(watchers.Query{GVR: kinds.Events(), Namespace: f.Namespace, Fields: "reason=Killing"})
-			take(kills...)
+	case *kinds.CronJobRow:
+		counts := func(run feed.Row) bool { return s.jobHealth(run.(*kinds.JobRow)).Health != finding.Resting }
+		if slices.ContainsFunc(s.readJobsOf(ctx, s.of.NameOf(r)), counts) {
+			s.read(ctx, watchers.Query{GVR: kinds.Pods(), Labels: batchv1.JobNameLabel})
 		}
 	}
-	var pod *kinds.PodRow
-	if x := f.Verdicts(now, scanned).fault(of, row); x != nil {
-		if i := slices.IndexFunc(pods, func(p *kinds.PodRow) bool { return p.Name == x.Pod || x.Row == p }); i >= 0 {
-			pod = pods[i]
-		}
-		if pod != nil && pod != row {
-			events, _ := h.EventsAbout(ctx, "Pod", pod.Namespace, pod.Name, pod.EventUID()) // without them, it says less
-			take(feed.AsRows(events)...)
-		}
-		if pod != nil && pod.Node != "" {
-			nodes, _ := read(watchers.Query{GVR: kinds.Nodes(), Fields: "metadata.name=" + pod.Node, Match: func(n feed.Row) bool { return n.GetName() == pod.Node }})
-			take(nodes...)
-		}
-		if pod != nil && x.Cause == NoNodeFits {
-			f.readCapacity(ctx, h, pod)
-		}
-		if x.noVolume != "" || x.mayAwaitVolume() {
-			var r scan.Result[Scanned]
-			r.Found, r.Err = f.look(ctx, cluster.Resource{Version: "v1", Name: claims.Resource, Kind: "PersistentVolumeClaim", Namespaced: true})
-			scanned[claims.String()] = r
-			events, _ := read(watchers.Query{GVR: kinds.Events(), Namespace: f.Namespace, Fields: "type=Warning,involvedObject.kind=PersistentVolumeClaim"})
-			take(events...)
+}
+
+// errTooMany stands for what follows the first page, because a preview follows the cursor and reads no more.
+var errTooMany = errors.New("too many for a preview")
+
+func (s *single) runPasses(ctx context.Context, o *unstructured.Unstructured) {
+	scanned, name := s.of, scannedWith(s.of)
+	if name != fullName(s.of) {
+		scanned = kinds.ResourceOf(schema.ParseGroupResource(name).WithVersion("v1"))
+	}
+
+	objects := []*unstructured.Unstructured{o}
+	if planFor(s.of).siblings {
+		siblings, read := watchers.ListObjects(ctx, s.Hub, watchers.Query{GVR: scanned.GVR, Namespace: s.Namespace, FirstPage: true})
+
+		switch {
+		case read.Conclusive():
+			objects = siblings
+		case scanned != s.of:
+			s.scanned[name] = scan.Result[Scanned]{Err: cmp.Or(read.Err, errTooMany)}
+			return
+		default:
+			s.lacksSiblings = true
 		}
 	}
-	return f.Verdicts(now, scanned).Of(of, row), pod
+
+	found, err := s.JudgeObjects(ctx, scanned, func(take func(watchers.Object)) error {
+		for _, object := range objects {
+			take(object)
+		}
+		return nil
+	})
+	s.scanned[name] = scan.Result[Scanned]{Found: found, Err: err}
+}
+
+func (s *single) currentFault() *Fault { return s.Verdicts(s.now, s.scanned).fault(s.of, s.row) }
+
+// readExplanations reads what only gives the cause of a fault.
+func (s *single) readExplanations(ctx context.Context) {
+	isStopping := func(p *kinds.PodRow) bool { return p.Class == kinds.PodTerminating }
+	if i := slices.IndexFunc(s.pods, isStopping); i >= 0 && s.currentFault() == nil { // see [Judge.isStranded]
+		s.readNode(ctx, s.pods[i].Node)
+	}
+
+	if len(s.pods) > 1 && s.currentFault() != nil { // events tell which pods have the same fault
+		s.readEvents(ctx, "type=Warning,involvedObject.kind=Pod")
+
+		if slices.ContainsFunc(s.pods, func(p *kinds.PodRow) bool { return p.Restarts > 0 }) {
+			s.readEvents(ctx, "reason=Killing")
+		}
+	}
+
+	fault := s.currentFault()
+	if fault == nil {
+		return
+	}
+
+	if pod := fault.PodRow; pod != nil {
+		if pod != s.row {
+			events, _ := s.Hub.EventsAbout(ctx, "Pod", pod.Namespace, pod.Name, pod.EventUID()) // without them, it says less
+			s.take(feed.AsRows(events))
+		}
+
+		s.readNode(ctx, pod.Node)
+		if fault.Cause == NoNodeFits {
+			s.readCapacity(ctx, s.Hub, pod)
+		}
+	}
+
+	if fault.reason.noVolume != "" || fault.mayAwaitVolume() {
+		found, err := s.ScanKind(ctx, kinds.Resource{GVR: claims.WithVersion("v1"), Kind: "PersistentVolumeClaim", Namespaced: true})
+		s.scanned[claims.Resource] = scan.Result[Scanned]{Found: found, Err: err}
+		s.readEvents(ctx, "type=Warning,involvedObject.kind=PersistentVolumeClaim")
+	}
+}
+
+func (s *single) readNode(ctx context.Context, name string) {
+	if name != "" {
+		isIt := func(node feed.Row) bool { return node.GetName() == name }
+		s.read(ctx, watchers.Query{GVR: kinds.Nodes(), Fields: "metadata.name=" + name, Match: isIt})
+	}
 }
 
 // add takes a row that was read once.

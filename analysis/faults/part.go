@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/runtime/schema"
-
 	"fathom/internal/figure"
 	"fathom/internal/finding"
 	"fathom/watchers/kinds"
@@ -31,7 +29,7 @@ func (f *Fault) with(parts []*part) *Fault {
 		if p.waiter != "" && (!f.mayAwaitVolume() || p.waiter != cmp.Or(f.Pod, f.Name)) {
 			continue
 		}
-		if p.Cause == Volume && (p.noVolume == "" || f.noVolume == "") || p.Cause == StuckDeletion && p.Cause != f.Cause {
+		if p.Cause == Volume && (p.reason.noVolume == "" || f.reason.noVolume == "") || p.Cause == StuckDeletion && p.Cause != f.Cause {
 			continue
 		}
 		p.told = true
@@ -46,23 +44,31 @@ func (f *Fault) with(parts []*part) *Fault {
 	if first == nil {
 		return f
 	}
-	out := *f
-	if f.noVolume != "" && first.noVolume != "" {
-		out.Why = lacksVolume("PVC "+first.Name, first.noVolume).Why + f.share
+
+	why := f.reason
+	if claim := first.reason; why.noVolume != "" && claim.noVolume != "" {
+		why.Why = lacksVolume("PVC "+first.Name, claim.noVolume).Why
+		why.Short, why.Next, why.Culprit = claim.Short, claim.Next, cmp.Or(claim.Culprit, first.ObjectName())
 	}
 	if obstacle != nil {
-		out.Cause, out.Why = Volume, "Waiting for PVC "+obstacle.Name+". "+obstacle.Why+f.share
+		why.Cause, why.Why = Volume, "Waiting for PVC "+obstacle.Name+". "+obstacle.Why
+		why.Short, why.Culprit = "PVC "+obstacle.Name+": "+obstacle.Short, obstacle.ObjectName()
 	}
 	if space, ok := f.Row.(*kinds.NamespaceRow); ok {
-		out.Why = describeHolders(space, told)
+		why.Why = describeHolders(space, told)
 	}
-	return &out
+
+	out := f.restated(why, f.Severity)
+	for _, p := range told {
+		out.StandsFor = append(out.StandsFor, p.ObjectName())
+	}
+	return out
 }
 
 // compareParts puts first what explains most: a PVC without a volume, and then the worst.
 func compareParts(a, b *part) int {
-	if (a.noVolume == "") != (b.noVolume == "") {
-		return strings.Compare(b.noVolume, a.noVolume)
+	if (a.reason.noVolume == "") != (b.reason.noVolume == "") {
+		return strings.Compare(b.reason.noVolume, a.reason.noVolume)
 	}
 
 	return cmp.Or(cmp.Compare(b.Severity, a.Severity), strings.Compare(a.Of.Kind, b.Of.Kind), strings.Compare(a.Name, b.Name))
@@ -96,39 +102,32 @@ func describeHolders(space *kinds.NamespaceRow, parts []*part) string {
 	return why
 }
 
-var claims = schema.GroupResource{Resource: "persistentvolumeclaims"}
-
-// withLostNodes makes one fault of a node that is down or not ready, and of what it has taken along.
+// withLostNodes tells a node that is down or not ready what it has taken along.
 func withLostNodes(all []*Fault) []*Fault {
 	lost := map[string][]*Fault{}
 	for _, f := range all {
-		if f.Of == nodeResource && f.Severity == finding.Critical {
-			lost[f.Name] = nil
+		if node := f.reason.node; node != "" {
+			lost[node] = append(lost[node], f)
 		}
 	}
-	all = slices.DeleteFunc(all, func(f *Fault) bool {
-		_, isLost := lost[f.node]
-		if isLost {
-			lost[f.node] = append(lost[f.node], f)
-		}
-		return isLost
-	})
 	for i, f := range all {
 		if f.Of != nodeResource || len(lost[f.Name]) == 0 {
 			continue
 		}
-		node, names := *f, map[finding.Health][]string{}
+		why, names := f.reason, map[finding.Health][]string{}
+		var affected []kinds.ObjectName
 		for _, x := range lost[f.Name] {
 			names[x.Health] = append(names[x.Health], x.Namespace+"/"+x.Name)
-			node.Affects = append(node.Affects, x.Of.NameOf(x))
+			affected = append(affected, x.ObjectName())
 		}
 		if down := names[finding.Down]; len(down) > 0 {
-			node.Why += " Workloads down: " + figure.Some(slices.Sorted(slices.Values(down)), 5) + "."
+			why = why.and(Reason{Why: "Workloads down: " + figure.Some(slices.Sorted(slices.Values(down)), 5) + "."})
 		}
 		if weak := names[finding.Degraded]; len(weak) > 0 {
-			node.Why += " Workloads degraded: " + figure.Some(slices.Sorted(slices.Values(weak)), 3) + "."
+			why = why.and(Reason{Why: "Workloads degraded: " + figure.Some(slices.Sorted(slices.Values(weak)), 3) + "."})
 		}
-		all[i] = &node
+		all[i] = f.restated(why, f.Severity)
+		all[i].Affects = affected
 	}
 	return all
 }

@@ -61,8 +61,8 @@ func TestOneFaultOfSeveralObjects(t *testing.T) {
 	}
 }
 
-// A lost node is one fault, which names what it has taken along.
-func TestLostNodeIsOneFault(t *testing.T) {
+// A lost node names what it has taken along.
+func TestLostNodeNamesItsWorkloads(t *testing.T) {
 	deployments := kinds.ResourceOf(kinds.Deployments())
 	workload := func(name, node string, l finding.Severity) *Fault {
 		return Reason{Cause: "node lost", node: node}.fault(kinds.Meta{Namespace: "shop", Name: name}, deployments, l)
@@ -72,7 +72,7 @@ func TestLostNodeIsOneFault(t *testing.T) {
 	for _, f := range withLostNodes([]*Fault{workload("web", "n1", finding.Warning), workload("db", "n1", finding.Critical), node, workload("api", "n1", finding.Warning), workload("far", "n2", finding.Warning)}) {
 		got += f.Name + ": " + f.Why + "\n"
 	}
-	if want := "n1: It is gone. Workloads down: shop/db. Workloads degraded: shop/api, shop/web.\nfar: \n"; got != want || node.Why != "It is gone." {
+	if want := "web: \ndb: \nn1: It is gone. Workloads down: shop/db. Workloads degraded: shop/api, shop/web.\napi: \nfar: \n"; got != want || node.Why != "It is gone." {
 		t.Errorf("%q, want %q", got, want)
 	}
 }

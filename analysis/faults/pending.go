@@ -8,8 +8,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/component-helpers/storage/volume"
@@ -108,7 +106,8 @@ func (p PendingClaim) blameVolumes(x *suspect, unprovisioned string) bool {
 // blameClass allows for names such as "manual", which pair PVCs with volumes and need no StorageClass.
 func (p PendingClaim) blameClass(x *suspect, name string) {
 	absent := "StorageClass " + name + " does not exist"
-	p.blame(x, ": "+absent+".")
+	x.saw = *lacksClass("PVC "+p.Claim.Name, name)
+	x.saw.Since = p.Claim.CreationTimestamp.Time
 
 	if storage := p.Volumes(); storage != nil {
 		if _, found := storage.Closest(p.Claim); found {
@@ -171,13 +170,6 @@ func verdictWith(health finding.Health, cause, why string) finding.Verdict {
 
 // pendingClaims are the unbound PVCs of a scan, by their suspects.
 type pendingClaims map[*suspect]*corev1.PersistentVolumeClaim
-
-func (all pendingClaims) add(x *suspect, o *unstructured.Unstructured) {
-	claim := &corev1.PersistentVolumeClaim{}
-	if x.saw.noVolume != "" && runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, claim) == nil {
-		all[x] = claim
-	}
-}
 
 // explainPending finds out why PVCs are not bound, and which workloads wait for them.
 func (s *sweep) explainPending(ctx context.Context, pending pendingClaims) {

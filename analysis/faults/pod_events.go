@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
 
@@ -28,9 +29,12 @@ func explainsFaults(e *kinds.EventRow) bool {
 // podEvents are the events of one pod, the latest first.
 type podEvents []*kinds.EventRow
 
-func (j *Judge) eventsOf(p *kinds.PodRow) (events podEvents) {
-	for _, e := range j.events[podResource.NameOf(p)] {
-		if about(e, p) {
+func (j *Judge) eventsOf(p *kinds.PodRow) podEvents { return j.eventsAbout(podResource.NameOf(p), p) }
+
+// eventsAbout returns the latest first.
+func (j *Judge) eventsAbout(name kinds.ObjectName, row feed.Row) (events []*kinds.EventRow) {
+	for _, e := range j.events[name] {
+		if about(e, row) {
 			events = append(events, e)
 		}
 	}

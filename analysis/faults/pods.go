@@ -64,29 +64,55 @@ func (j *Judge) podFault(p *kinds.PodRow, now time.Time) *Fault {
 
 // podReason says what is wrong with a pod that has a fault, or what was wrong with one that has failed.
 func (j *Judge) podReason(p *kinds.PodRow, now time.Time) *Reason {
-	f := j.explainPod(p, j.eventsOf(p), now)
-	f.addEvent(nil, j.eventCoverage(p.Namespace))
-	n := j.nodes[kinds.ObjectName{Kind: "Node", Name: p.Node}]
+	events := j.eventsOf(p)
+	warning := currentWarning(events, now)
+
+	f := j.explainPod(p, events, now)
+	if hasNoAnswer := f.Cause == "not ready" || f.Cause == StuckDeletion; hasNoAnswer && warning != nil {
+		f.silent = "Event " + warning.Reason
+	}
+	f.addEvent(warning, j.eventCoverage(p.Namespace))
+
+	n := j.nodes[nodeNamed(p.Node)]
 	switch waits := f.Cause == StuckDeletion || p.Message == kinds.NotConfirmed || p.Class == kinds.PodStarting; {
 	case p.Class == kinds.PodUnknown, waits && n != nil && n.Lost:
-		f = &Reason{Cause: NodeLost, Why: "Node " + p.Node + " is down.", node: p.Node}
+		f = onFailedNode(p, NodeLost, "down")
 	case waits && n != nil && !n.Ready:
-		f = &Reason{Cause: "node not ready", Why: "Node " + p.Node + " is not ready.", node: p.Node}
+		f = onFailedNode(p, "node not ready", "not ready")
 	}
-	if f.node != "" && p.Class == kinds.PodTerminating {
-		f.Why = strings.TrimSuffix(f.Why, ".") + ", and pod " + p.Name + " is stuck on it."
+	if f.node != "" && n != nil && p.Class == kinds.PodTerminating { // the eviction is no new fault
+		f.Since = n.Since
 	}
 	f.Since = cmp.Or(f.Since, p.Since, p.Created)
 	return f
+}
+
+func onFailedNode(p *kinds.PodRow, cause, state string) *Reason {
+	why := "Node " + p.Node + " is " + state
+	if p.Class == kinds.PodTerminating {
+		why += ", and pod " + p.Name + " is stuck on it"
+	}
+
+	return &Reason{Cause: cause, Short: "node " + p.Node + " " + state, Why: why + ".", Culprit: nodeNamed(p.Node), node: p.Node}
+}
+
+func eviction(p *kinds.PodRow) *Reason {
+	why := &Reason{Cause: "evicted", Short: "evicted: " + p.Message, Why: "Evicted from node " + p.Node + ": " + withPeriod(p.Message)}
+	if containsAny(p.Message, "The node was low", "The node had condition") { // and not a limit of the pod's own
+		why.Culprit = nodeNamed(p.Node)
+	}
+
+	return why
 }
 
 // explainPod knows the statuses of pods.
 func (j *Judge) explainPod(p *kinds.PodRow, events podEvents, now time.Time) *Reason {
 	switch status := strings.TrimPrefix(p.StatusAt(now), "Init:"); {
 	case p.Class == kinds.PodTerminating && p.Message != "":
-		return &Reason{Cause: StuckDeletion, Why: "Deletion is blocked by " + withPeriod(p.Message)}
+		return &Reason{Cause: StuckDeletion, Short: "deletion blocked by " + p.Message, Why: "Deletion is blocked by " + withPeriod(p.Message)}
 	case p.Class == kinds.PodTerminating:
-		return &Reason{Cause: StuckDeletion, Why: "Stuck in Terminating: the containers have not exited, or the kubelet has not reported their exit."}
+		return &Reason{Cause: StuckDeletion, Short: "stuck in Terminating",
+			Why: "Stuck in Terminating: the containers have not exited, or the kubelet has not reported their exit."}
 	case status == "CrashLoopBackOff":
 		return crash(p, events)
 	case status == "ImagePullBackOff", status == "ErrImagePull", status == "InvalidImageName", status == "ErrImageNeverPull", status == "ImageInspectError",
@@ -110,7 +136,7 @@ func (j *Judge) explainPod(p *kinds.PodRow, events podEvents, now time.Time) *Re
 	case kubelet.Refusal(p.Status) != "":
 		return &Reason{Cause: "admission", Why: kubelet.Refusal(p.Status)}
 	case p.Evicted && p.Message != "":
-		return &Reason{Cause: "evicted", Why: "Evicted from node " + p.Node + ": " + withPeriod(p.Message)}
+		return eviction(p)
 	case p.Class == kinds.PodRunning:
 		return slowLoop(p, events)
 	case status == "Completed" && !p.Ended() && p.Exit != "":
@@ -143,19 +169,21 @@ func notReady(p *kinds.PodRow, events podEvents) *Reason {
 		for _, gate := range p.Spec().ReadinessGates {
 			gates = append(gates, string(gate.ConditionType))
 		}
-		return &Reason{Cause: "readiness gate", Why: "All containers are ready, but readiness gate " + strings.Join(gates, " or ") + " is not True."}
+		return &Reason{Cause: "readiness gate", Short: "readiness gate " + strings.Join(gates, " or "),
+			Why: "All containers are ready, but readiness gate " + strings.Join(gates, " or ") + " is not True."}
 	}
 
 	events = events.ofContainer(p.Failing)
 	for _, t := range []probeType{readiness, startup, liveness} { // readiness probes only run after the startup probe has passed
 		if failure := events.probeFailure(t); failure != nil {
 			why := describeContainer(p, p.Failing) + " is failing its " + t.cause() + describeProbeFailure(p, p.Failing, t, failure)
-			return &Reason{Cause: t.cause(), Why: why}
+			return &Reason{Cause: t.cause(), Short: t.summarize(failure), Why: why, probeOutput: t.commandOutput(p, p.Failing, failure)}
 		}
 	}
 
 	if p.Status == "Completed" || p.Status == "NotReady" {
-		return &Reason{Cause: "ended", Why: "A container has exited, but a sidecar is keeping the pod running. Declare sidecars in initContainers with restartPolicy Always."}
+		return &Reason{Cause: "ended", Short: "a sidecar keeps the pod running",
+			Why: "A container has exited, but a sidecar is keeping the pod running. Declare sidecars in initContainers with restartPolicy Always."}
 	}
 	return &Reason{Cause: "not ready", Why: fmt.Sprintf("%d of %s not ready.", p.ContainerCount-p.ReadyCount, figure.IsAre(int(p.ContainerCount), "container"))}
 }

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/analysis/netpol"
+	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/internal/finding"
 	"fathom/watchers"
@@ -22,23 +23,33 @@ import (
 
 var networkPolicies = kinds.Resource{GVR: networkingv1.SchemeGroupVersion.WithResource("networkpolicies"), Kind: "NetworkPolicy", Namespaced: true}
 
-// policies finds the NetworkPolicies that cut running pods off from DNS. It says nothing where that is not certain.
-func (s *sweep) policies(ctx context.Context) (Scanned, error) {
+// dnsPolicyRule finds the NetworkPolicies that cut running pods off from DNS. It says nothing where that is not certain.
+var dnsPolicyRule = rule{
+	judges: []string{fullName(networkPolicies)},
+	inputs: inputs{siblings: true, decidedBy: []string{fullName(networkPolicies)}},
+	start:  startPolicies,
+}
+
+func startPolicies(s *sweep, _ kinds.Resource) pass {
 	all, metas, egress := netpol.Policies{}, map[kinds.ObjectName]kinds.Meta{}, false
-	k, err := s.Objects(ctx, networkPolicies, func(take func(*unstructured.Unstructured)) error {
-		return s.listObjects(ctx, networkPolicies, func(o *unstructured.Unstructured) {
-			var np networkingv1.NetworkPolicy
-			if take(o); runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &np) == nil && np.DeletionTimestamp == nil {
-				p := netpol.Compile(&np)
-				all.Add(p)
-				metas[p.Name], egress = kinds.MetaFrom(o), egress || slices.Contains(np.Spec.PolicyTypes, netpol.Egress)
-			}
-		}).Err
-	})
-	if k.mute = false; err != nil || !egress {
-		return k, err
+
+	take := func(o *unstructured.Unstructured) {
+		var np networkingv1.NetworkPolicy
+		if runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &np) == nil && np.DeletionTimestamp == nil {
+			p := netpol.Compile(&np)
+			all.Add(p)
+			metas[p.Name], egress = kinds.MetaFrom(o), egress || slices.Contains(np.Spec.PolicyTypes, netpol.Egress)
+		}
 	}
 
+	return pass{take: take, finish: func(ctx context.Context, k *Scanned) {
+		if egress && k.read.Level() != coverage.Failed && !s.lacksSiblings { // an unread policy may allow DNS
+			s.findBlockedDNS(ctx, k, all, metas)
+		}
+	}}
+}
+
+func (s *sweep) findBlockedDNS(ctx context.Context, k *Scanned, all netpol.Policies, metas map[kinds.ObjectName]kinds.Meta) {
 	pods, _ := s.watchedPods(ctx) // those that were read are cut off, whatever the others are
 
 	ctx, record := s.beyondSelection(ctx)
@@ -46,7 +57,7 @@ func (s *sweep) policies(ctx context.Context) (Scanned, error) {
 
 	servers, unsure := s.nameServers(ctx), s.otherPolicies(ctx)
 	if len(servers) == 0 || unsure[""] {
-		return k, nil
+		return
 	}
 
 	dns := netpol.Port{Number: 53, Protocol: corev1.ProtocolUDP, Name: "dns"}
@@ -75,7 +86,7 @@ func (s *sweep) policies(ctx context.Context) (Scanned, error) {
 		}
 	}
 	if len(cut) == 0 {
-		return k, nil
+		return
 	}
 
 	enforcement := netpol.ReadEnforcement(ctx, s.Hub)
@@ -85,14 +96,14 @@ func (s *sweep) policies(ctx context.Context) (Scanned, error) {
 			names = append(names, w.Name)
 		}
 		slices.Sort(names)
+		x.saw.Short = "blocks DNS for " + figure.Some(names, 2)
 		x.saw.Why = fmt.Sprintf("The egress rules block DNS lookups from %s. If this is unintended, allow UDP and TCP port 53 to kube-system.", figure.Some(names, 3))
 		if enforced, why := enforcement.OnNodes(nodes[by]); enforced == netpol.No {
-			x.level = finding.Info
+			x.level, x.saw.Short = finding.Info, "would block DNS, but is not enforced"
 			x.saw.Why = fmt.Sprintf("The egress rules would block DNS for %s, but are not enforced: %s. "+
 				"Before you enforce them, allow UDP and TCP port 53 to kube-system.", figure.Some(names, 3), why)
 		}
 	}
-	return k, nil
 }
 
 // nameServers returns where queries may go: a pod of the cluster's DNS, and an address that is not known, such as a cache on the node.

@@ -27,7 +27,7 @@ func TestPolicyThatCutsOffDNS(t *testing.T) {
 		{"", "", "{apiVersion: cilium.io/v2, kind: CiliumClusterwideNetworkPolicy, metadata: {name: dns}}", ""},
 	} {
 		o := testorigin.New().PutYAML(t, fmt.Sprintf(cluster, c.pod, c.rules), c.other)
-		k, err := newSweep(o.Hub(t), "", false).policies(t.Context())
+		k, err := newSweep(o.Hub(t), "").ScanKind(t.Context(), networkPolicies)
 		got := ""
 		for _, x := range k.suspects {
 			got += x.level.String()
@@ -43,7 +43,7 @@ func TestIngressToAPortThatIsMissing(t *testing.T) {
 		o := testorigin.New().PutYAML(t, `{apiVersion: v1, kind: Pod, metadata: {name: other, namespace: data}}`,
 			`{apiVersion: v1, kind: Service, metadata: {name: web, namespace: shop}, spec: {ports: [{name: http, port: 80, targetPort: 8080, protocol: TCP}]}}`,
 			`{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: web, namespace: shop, annotations: {kubernetes.io/ingress.class: nginx}}, spec: {defaultBackend: {service: {name: web, port: {`+port+`}}}}}`)
-		if k, err := newSweep(o.Hub(t), "", false).Services(t.Context()); err != nil || len(k.suspects) != want {
+		if k, err := newSweep(o.Hub(t), "").ScanKind(t.Context(), serviceResource); err != nil || len(k.suspects) != want {
 			t.Errorf("%s: %d faults, %v", port, len(k.suspects), err)
 		}
 	}

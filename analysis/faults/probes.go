@@ -94,14 +94,40 @@ func (events podEvents) probeFailure(t probeType) (usual *kinds.EventRow) {
 	return usual
 }
 
+func (t probeType) outputIn(failure *kinds.EventRow) string {
+	_, output, _ := strings.Cut(after(failure.Message, string(t)+" probe "), ":")
+	return shortenProbeOutput(strings.TrimSpace(output))
+}
+
+// commandOutput returns "" for the other probes, whose errors are the kubelet's own.
+func (t probeType) commandOutput(p *kinds.PodRow, container string, failure *kinds.EventRow) string {
+	probe := t.of(kinds.ContainerNamed(p.Spec(), container))
+	if failure == nil || probe == nil || probe.Exec == nil || t.outputIn(failure) == commandTimedOut {
+		return ""
+	}
+
+	return t.outputIn(failure)
+}
+
+var dialedPod = regexp.MustCompile(`^dial tcp \S+:(\d+): (connect: )?`)
+
+// summarize returns the short form of a failure, which may be nil.
+func (t probeType) summarize(failure *kinds.EventRow) string {
+	if failure == nil || t.outputIn(failure) == "" {
+		return t.cause() + " fails"
+	}
+
+	output := strings.Replace(t.outputIn(failure), "HTTP probe failed with statuscode: ", "HTTP ", 1)
+	return t.cause() + ": " + dialedPod.ReplaceAllString(output, "port $1: ")
+}
+
 // describeProbeFailure ends a sentence with the probe's output, and adds the field that is wrong if that tells.
 func describeProbeFailure(p *kinds.PodRow, containerName string, t probeType, failure *kinds.EventRow) string {
 	if failure == nil {
 		return "."
 	}
 
-	_, output, _ := strings.Cut(after(failure.Message, string(t)+" probe "), ":")
-	output = shortenProbeOutput(strings.TrimSpace(output))
+	output := t.outputIn(failure)
 
 	text := "."
 	if output != "" {

@@ -19,8 +19,6 @@ func (j *Judge) refused(id kinds.ObjectName, w *kinds.WorkloadRow) *Reason {
 	told := j.notCreated(id, w)
 	if told != nil {
 		said, since = told.Message, told.First
-	} else if w.Kind == "Deployment" && w.Problem != "" {
-		since = j.refusedSince(w)
 	}
 	i := strings.Index(said, "forbidden: ")
 	if i < 0 && !strings.Contains(said, "denied the request") && !strings.Contains(said, "failed calling webhook") {
@@ -29,8 +27,10 @@ func (j *Judge) refused(id kinds.ObjectName, w *kinds.WorkloadRow) *Reason {
 		}
 		return &Reason{Cause: "pods refused", Why: "New pods cannot be created: " + withPeriod(said), Since: since}
 	}
-	f := refusal(said)
-	f.Since = since
+	f := refusal(w.Namespace, said)
+	if f.Since = since; told == nil && w.Kind == "Deployment" {
+		f.Since = j.refusedSince(w)
+	}
 	return f
 }
 
@@ -73,8 +73,41 @@ var quotaUse = regexp.MustCompile(`used: ([^=, ]+)=([^, ]+), limited: [^=, ]+=([
 
 var deadWebhook = regexp.MustCompile(`failed calling webhook "([^"]+)": (?:failed to call webhook: )?(?:Post "[^"]*": )?(.+)`)
 
+// refusers find the object in the API server's message that has refused a pod, or that the pod lacks.
+var refusers = []struct {
+	pattern    *regexp.Regexp
+	kind       string
+	namespaced bool
+	short      string
+}{
+	{regexp.MustCompile(`exceeded quota: ([\w.-]+)`), "ResourceQuota", true, "ResourceQuota %s exceeded"},
+	{regexp.MustCompile(`failed quota: ([\w.-]+)`), "ResourceQuota", true, "ResourceQuota %s requires resources"},
+	{regexp.MustCompile(`looking up service account [\w-]+/([\w.-]+)`), "ServiceAccount", true, "no ServiceAccount %s"},
+	{regexp.MustCompile(`no PriorityClass with name ([\w.-]+)`), "PriorityClass", false, "no PriorityClass %s"},
+	{regexp.MustCompile(`RuntimeClass "([^"]+)" not found`), "RuntimeClass", false, "no RuntimeClass %s"},
+	{regexp.MustCompile(`failed calling webhook "([^"]+)"`), "Webhook", false, "webhook %s fails"},
+	{regexp.MustCompile(`admission webhook "([^"]+)" denied`), "Webhook", false, "denied by webhook %s"},
+	{regexp.MustCompile(`ValidatingAdmissionPolicy '([^']+)'`), "ValidatingAdmissionPolicy", false, "denied by policy %s"},
+}
+
 // refusal explains why the API server refused to create a pod.
-func refusal(said string) *Reason {
+func refusal(namespace, said string) *Reason {
+	why := describeRefusal(said)
+	why.Short = after(said, "forbidden: ")
+
+	for _, refuser := range refusers {
+		if m := refuser.pattern.FindStringSubmatch(said); m != nil {
+			why.Short, why.Culprit = fmt.Sprintf(refuser.short, m[1]), coreObject(refuser.kind, "", m[1])
+			if refuser.namespaced {
+				why.Culprit.Namespace = namespace
+			}
+		}
+	}
+
+	return why
+}
+
+func describeRefusal(said string) *Reason {
 	_, reason, _ := strings.Cut(said, "forbidden: ")
 	switch {
 	case strings.Contains(said, "exceeded quota"):

@@ -47,9 +47,19 @@ func crash(p *kinds.PodRow, events podEvents) *Reason {
 	why := whoEnded(p, events)
 	if e := events.latest("BackOff", ""); e != nil { // between two crashes, the pod is ready
 		why.Since = e.First
+	} else if hasAlwaysCrashed(p) {
+		why.Since = p.Created
 	}
 
 	return why
+}
+
+// hasAlwaysCrashed reports whether a pod's restarts leave no room for a healthy run. The kubelet waits five minutes at
+// most, and resets its back-off after a run of ten.
+func hasAlwaysCrashed(p *kinds.PodRow) bool {
+	const atLongestBackOff = 7
+
+	return p.Restarts >= atLongestBackOff && p.Exited.After(p.Created) && p.Exited.Sub(p.Created)/time.Duration(p.Restarts) < kinds.CrashLoop
 }
 
 // slowLoop explains a container that runs for a while between its restarts.
@@ -88,12 +98,13 @@ func whoEnded(p *kinds.PodRow, events podEvents) *Reason {
 
 		if (isReported || isLikely) && (t.of(c) == nil || couldHaveKilled(t.of(c), p.Ran)) {
 			why := subject + " was killed by its " + t.cause() + describeProbeFailure(p, name, t, failure)
-			return &Reason{Cause: t.cause(), Why: why, Since: cmp.Or(kill, failure).First}
+			return &Reason{Cause: t.cause(), Short: "killed by " + t.summarize(failure), Why: why, Since: cmp.Or(kill, failure).First,
+				probeOutput: t.commandOutput(p, name, failure)}
 		}
 	}
 
 	if last.code == "" {
-		return &Reason{Cause: crashLoop, Why: subject + " keeps exiting. Check its previous log."}
+		return &Reason{Cause: crashLoop, Short: crashLoop, Why: subject + " keeps exiting. Check its previous log."}
 	}
 
 	why := exited(subject+" keeps exiting", last)
@@ -101,6 +112,7 @@ func whoEnded(p *kinds.PodRow, events podEvents) *Reason {
 	case last.mayFollowSignal() && c.LivenessProbe != nil && couldHaveKilled(c.LivenessProbe, p.Ran):
 		why.Why += " Its liveness probe may be the cause, but no event confirms that."
 	case last.code == "0":
+		why.Short = "exit 0: the command does not keep running"
 		why.Why += " With restartPolicy Always, the command must be a long-running process."
 	}
 
@@ -118,7 +130,8 @@ func hasEndedRun(e *kinds.EventRow, p *kinds.PodRow, last exit) bool {
 }
 
 func failedHook(p *kinds.PodRow, name string) *Reason {
-	return &Reason{Cause: doesNotStart, Why: describeContainer(p, name) + " was killed because its lifecycle.postStart hook failed (FailedPostStartHook)."}
+	return &Reason{Cause: doesNotStart, Short: "postStart hook failed",
+		Why: describeContainer(p, name) + " was killed because its lifecycle.postStart hook failed (FailedPostStartHook)."}
 }
 
 // notStarted quotes the runtime, without the layers through which its error has passed.
@@ -130,11 +143,16 @@ func notStarted(p *kinds.PodRow, name, said string) *Reason {
 		why += describeMemoryLimit(p, name)
 	}
 
-	return &Reason{Cause: doesNotStart, Why: why}
+	return &Reason{Cause: doesNotStart, Short: strings.TrimSuffix(said, ": unknown"), Why: why}
 }
 
 func outOfMemory(p *kinds.PodRow, name string) *Reason {
-	return &Reason{Cause: "out of memory", Why: describeContainer(p, name) + " was OOMKilled." + describeMemoryLimit(p, name)}
+	short := "OOMKilled"
+	if limit := kinds.ContainerNamed(p.Spec(), name).Resources.Limits.Memory(); !limit.IsZero() {
+		short += " at limit " + limit.String()
+	}
+
+	return &Reason{Cause: "out of memory", Short: short, Why: describeContainer(p, name) + " was OOMKilled." + describeMemoryLimit(p, name)}
 }
 
 func describeMemoryLimit(p *kinds.PodRow, name string) string {
@@ -165,19 +183,27 @@ var exitCodes = map[string]string{
 
 // exited completes a clause with the exit code and the termination message.
 func exited(clause string, e exit) *Reason {
-	why := clause + " with exit code " + e.code
+	how := e.code
 	if meaning, known := exitCodes[e.code]; known {
-		why += " (" + meaning + ")"
+		how += " (" + meaning + ")"
 	}
 	if message := errorLine(e.message); message != "" {
-		why += ": " + message
+		how += ": " + message
 	}
 
+	why := &Reason{Cause: crashLoop, Short: "exit " + how, Why: withPeriod(clause + " with exit code " + how)}
 	if e.code == "126" || e.code == "127" {
-		return &Reason{Cause: doesNotStart, Why: withPeriod(why)}
+		why.Cause = doesNotStart
 	}
 
-	return &Reason{Cause: crashLoop, Why: withPeriod(why)}
+	return why
+}
+
+func failedWith(subject string, e exit) *Reason {
+	why := exited(subject+" failed", e)
+	why.Cause = "failed"
+
+	return why
 }
 
 // errorLine shortens a probe's output, or the log tail that FallbackToLogsOnError makes the termination message.
@@ -206,11 +232,11 @@ func ended(p *kinds.PodRow) *Reason {
 	case status == "OOMKilled":
 		return outOfMemory(p, p.Failing)
 	case last.code != "":
-		return &Reason{Cause: "failed", Why: exited(subject+" failed", last).Why}
+		return failedWith(subject, last)
 	case status == "Completed" && !p.Ended():
 		return &Reason{Cause: crashLoop, Why: subject + " exited with code 0. With restartPolicy Always, the command must be a long-running process."}
 	case strings.HasPrefix(status, "ExitCode:"):
-		return &Reason{Cause: "failed", Why: exited(subject+" failed", exit{code: strings.TrimPrefix(status, "ExitCode:")}).Why}
+		return failedWith(subject, exit{code: strings.TrimPrefix(status, "ExitCode:")})
 	case p.Message != "" && status == "Error":
 		return &Reason{Cause: "failed", Why: subject + " failed: " + withPeriod(errorLine(p.Message))}
 	case p.Message != "":

@@ -1,8 +1,8 @@
 package faults
 
 import (
+	"cmp"
 	"context"
-	"slices"
 	"strings"
 	"time"
 
@@ -60,7 +60,7 @@ func (s *sweep) judgeRoutes(ctx context.Context, k *Scanned, of kinds.Resource, 
 			origin := finding.Verdict{Health: finding.Down}
 			if problem.Cause == network.NoEndpoint {
 				origin = services(problem.Origin)
-				problem.Why = strings.TrimSpace(problem.Why + " " + strings.TrimSuffix(origin.Why, mayBeOnPurpose))
+				problem.Why = strings.TrimSpace(problem.Why + " " + cmp.Or(origin.Meaning, origin.Why))
 			}
 
 			switch hasRow := problem.Origin.Name != "" && watchers.Selects(s.Namespace, problem.Origin.Namespace); {
@@ -82,7 +82,7 @@ func (s *sweep) judgeRoutes(ctx context.Context, k *Scanned, of kinds.Resource, 
 }
 
 func (o routeObject) suspect(of kinds.Resource, problem network.Problem, level finding.Severity, now time.Time) *suspect {
-	x := &suspect{Meta: o.Meta, of: of, row: o.row, level: level, readAt: now, saw: Reason{Cause: problem.Cause, Why: problem.Why}}
+	x := &suspect{Meta: o.Meta, of: of, row: o.row, level: level, readAt: now, saw: Reason{Cause: problem.Cause, Short: problem.Short, Why: problem.Why}}
 
 	// When the problem began is unknown, unless the object has just changed.
 	if now.Sub(o.changed) < problem.Grace {
@@ -97,23 +97,29 @@ func (o routeObject) suspect(of kinds.Resource, problem network.Problem, level f
 
 // verdictsOn returns the verdicts that a scan has on its Services.
 func (k Scanned) verdictsOn(services []*kinds.ServiceRow, now time.Time) serviceVerdicts {
-	return func(name kinds.ObjectName) finding.Verdict {
-		i := slices.IndexFunc(services, func(s *kinds.ServiceRow) bool { return s.Name == name.Name && s.Namespace == name.Namespace })
-		if i < 0 {
-			return checking
-		}
+	ids := map[kinds.ObjectName]string{}
+	for _, service := range services {
+		ids[serviceResource.NameOf(service)] = service.ID()
+	}
 
-		for _, x := range k.suspects {
-			if x.of != serviceResource || x.ID() != services[i].ID() {
-				continue
-			}
-			if now.Sub(x.saw.Since) < x.grace {
-				return x.meanwhile
-			}
+	suspects := map[string]*suspect{}
+	for _, x := range k.suspects {
+		if x.of == serviceResource && suspects[x.ID()] == nil {
+			suspects[x.ID()] = x
+		}
+	}
+
+	return func(name kinds.ObjectName) finding.Verdict {
+		switch x := suspects[ids[name]]; {
+		case ids[name] == "":
+			return checking
+		case x == nil:
+			return k.others[ids[name]].Verdict
+		case now.Sub(x.saw.Since) < x.grace:
+			return x.meanwhile
+		default:
 			return x.saw.verdict(x.level)
 		}
-
-		return k.others[services[i].ID()].Verdict
 	}
 }
 

@@ -38,7 +38,7 @@ func TestWrongSelectorIsDatedByItsObjects(t *testing.T) {
 				t.Errorf("preview: got %+v, want a wrong selector since %v", got, c.want)
 			}
 
-			found, err := NewFinder(hub, "shop", false).Services(t.Context())
+			found, err := NewFinder(hub, "shop").ScanKind(t.Context(), serviceResource)
 			if err != nil || len(found.suspects) != 1 {
 				t.Fatalf("list: got %+v, %v", found, err)
 			}

@@ -39,25 +39,54 @@ type backend struct {
 	namesake   *kinds.PodRow      // the latest pod of a workload with the same name as the service
 	idle       *kinds.WorkloadRow // whose pods it would select
 	samples    []*kinds.PodRow    // a ready pod for each set of declared ports
+	serving    []*kinds.PodRow    // a ready pod of each of the first workloads
 	since      time.Time          // when the last of its pods stopped being ready
 }
 
-// Services finds services that nobody answers, and ingresses that lead to none.
-func (s *sweep) Services(ctx context.Context) (Scanned, error) {
+// onlyForIngresses are read by the pass over Services, whose own verdicts do not depend on them.
+var onlyForIngresses = []string{"secrets", "ingressclasses.networking.k8s.io", "endpointslices.discovery.k8s.io"}
+
+// These find the Services that nobody answers, and the Ingresses that lead to none, in one pass.
+var (
+	serviceRule = rule{judges: []string{"services"}, start: startServices, inputs: inputs{
+		watches:  []schema.GroupVersionResource{kinds.Pods()},
+		triggers: []schema.GroupVersionResource{kinds.EndpointSlices()},
+		siblings: true,
+		ignores:  onlyForIngresses,
+	}}
+
+	ingressRule = rule{judges: []string{fullName(ingressResource)}, scannedWith: "services", inputs: inputs{
+		watches:   []schema.GroupVersionResource{kinds.Pods()},
+		triggers:  []schema.GroupVersionResource{kinds.Services(), kinds.EndpointSlices()},
+		siblings:  true,
+		decidedBy: append([]string{"services"}, onlyForIngresses...),
+	}}
+)
+
+func startServices(s *sweep, _ kinds.Resource) pass {
 	var services []*kinds.ServiceRow
-	var ingresses []*unstructured.Unstructured
 	written := selectorTimes{}
 
-	serviceRead := s.listObjects(ctx, serviceResource, func(o *unstructured.Unstructured) {
+	take := func(o *unstructured.Unstructured) {
 		if r, _ := kinds.RowOf(o, serviceResource); r != nil {
 			services = append(services, r.(*kinds.ServiceRow))
 			written[r.ID()] = selectorWritten(o)
 		}
-	})
-	if serviceRead.Level() == coverage.Failed || !serviceRead.Conclusive() && len(services) == 0 {
-		return Scanned{}, serviceRead.Err
 	}
 
+	return pass{take: take, finish: func(ctx context.Context, k *Scanned) {
+		found := s.judgeWithIngresses(ctx, services, k.read)
+		written.dateMismatches(found.suspects)
+		k.suspects, k.others, k.gap = found.suspects, found.others, found.gap
+	}}
+}
+
+func (s *sweep) judgeWithIngresses(ctx context.Context, services []*kinds.ServiceRow, serviceRead coverage.Read) Scanned {
+	if serviceRead.Level() == coverage.Failed || !serviceRead.Conclusive() && len(services) == 0 {
+		return Scanned{}
+	}
+
+	var ingresses []*unstructured.Unstructured
 	hasServices := completeIn(serviceRead, services)
 	ingressRead := s.listObjects(ctx, ingressResource, func(o *unstructured.Unstructured) {
 		if hasServices(o.GetNamespace()) {
@@ -65,7 +94,7 @@ func (s *sweep) Services(ctx context.Context) (Scanned, error) {
 		}
 	})
 	if len(services)+len(ingresses) == 0 {
-		return Scanned{gap: gapOf(ingressRead)}, nil
+		return Scanned{gap: gapOf(ingressRead)}
 	}
 
 	pods, podRead := s.watchedPods(ctx)
@@ -78,21 +107,15 @@ func (s *sweep) Services(ctx context.Context) (Scanned, error) {
 		return gapOf(podRead)
 	})
 	k.gap = cmp.Or(gapOf(serviceRead), gapOf(ingressRead))
-	written.dateMismatches(k.suspects)
 
 	for id, other := range k.others {
-		if other.Health == finding.Fine { // hints are for the preview; a list would show them as problems
+		if other.Health == finding.Fine && !s.forOne { // hints are for the preview; a list would show them as problems
 			other.Why = ""
 			k.others[id] = other
 		}
 	}
 
-	return k, nil
-}
-
-// routes is [sweep.judgeServices] for a caller that has read all pods.
-func (s *sweep) routes(ctx context.Context, services []*kinds.ServiceRow, ingresses []*unstructured.Unstructured, pods []feed.Row) Scanned {
-	return s.judgeServices(ctx, services, ingresses, pods, func(string) coverage.Gap { return coverage.Gap{} })
+	return k
 }
 
 // judgeServices judges Services, and the Ingresses in objects.
@@ -196,8 +219,8 @@ func findIdleWorkloads(g *refs.Graph, backends map[kinds.ObjectName]*backend, li
 
 // add adds what was found. An object has only one row, so that the reasons are joined.
 func add(found []*suspect, x *suspect) []*suspect {
-	if i := slices.IndexFunc(found, func(was *suspect) bool { return was.ID() == x.ID() && was.of == x.of }); i >= 0 {
-		found[i].saw.Why += " " + x.saw.Why
+	if i := slices.IndexFunc(found, func(was *suspect) bool { return was.Name == x.Name && was.ID() == x.ID() && was.of == x.of }); i >= 0 {
+		found[i].saw = found[i].saw.and(x.saw)
 		found[i].grace = min(found[i].grace, x.grace)
 		return found
 	}
@@ -209,7 +232,7 @@ func add(found []*suspect, x *suspect) []*suspect {
 func unanswered(services []*kinds.ServiceRow, ingresses []*kinds.IngressRow, pods []feed.Row, listIdle idleLister) (_ Scanned, fine []*backend) {
 	var found []*suspect
 	others := map[string]calm{}
-	unselected := map[string]map[kinds.ObjectName]*kinds.PodRow{} // one of each workload, by namespace
+	unselected := map[string]*strays{} // by namespace
 	g, backends := refs.NewGraph(), map[kinds.ObjectName]*backend{}
 	for _, r := range services {
 		backends[serviceResource.NameOf(r)] = &backend{ServiceRow: r}
@@ -238,9 +261,9 @@ func unanswered(services []*kinds.ServiceRow, ingresses []*kinds.IngressRow, pod
 		selecting := g.Selecting(p.Namespace, p.Labels)
 		if len(selecting) == 0 {
 			if unselected[p.Namespace] == nil {
-				unselected[p.Namespace] = map[kinds.ObjectName]*kinds.PodRow{}
+				unselected[p.Namespace] = &strays{pods: map[kinds.ObjectName]*kinds.PodRow{}}
 			}
-			unselected[p.Namespace][workload] = p
+			unselected[p.Namespace].pods[workload] = p
 		}
 		for _, s := range selecting {
 			b := backends[serviceResource.NameOf(s)]
@@ -248,6 +271,7 @@ func unanswered(services []*kinds.ServiceRow, ingresses []*kinds.IngressRow, pod
 				b.workloads = append(b.workloads, workload)
 			}
 			if b.all++; p.Class == kinds.PodRunning {
+				b.noteServing(p)
 				if b.ready++; p.Ports != "" && !slices.ContainsFunc(b.samples, func(o *kinds.PodRow) bool { return o.Ports == p.Ports }) {
 					b.samples = append(b.samples, p)
 				}
@@ -264,8 +288,8 @@ func unanswered(services []*kinds.ServiceRow, ingresses []*kinds.IngressRow, pod
 	}
 	idleGap := findIdleWorkloads(g, backends, listIdle)
 	for _, b := range backends {
-		if b.all == 0 && b.namesake == nil {
-			b.namesake = nearly(b.Selector, unselected[b.Namespace])
+		if b.all == 0 && b.namesake == nil && b.Selector != "" {
+			b.namesake = unselected[b.Namespace].nearlySelectedBy(b.Selector)
 		}
 		if x, v := b.judge(); x != nil && b.all == 0 && isGap(idleGap) { // its workload may be scaled to 0
 			others[b.ID()] = calm{unknownWithout(idleGap), b.ResourceVersion}
@@ -281,11 +305,8 @@ func unanswered(services []*kinds.ServiceRow, ingresses []*kinds.IngressRow, pod
 	return Scanned{suspects: found, others: others}, fine
 }
 
-// The cause of a Service that selects nothing and is no fault by itself, and the end of its reason.
-const (
-	noPods         = "no pods"
-	mayBeOnPurpose = " This may be intentional."
-)
+// noPods is the cause of a Service that selects nothing and is no fault by itself.
+const noPods = "no pods"
 
 // describeMismatch returns a sentence to append, with the labels in which the intended pods differ from the selector.
 func (b *backend) describeMismatch() string {
@@ -320,6 +341,9 @@ func (b *backend) judge() (*suspect, finding.Verdict) {
 	x := &suspect{Meta: b.Meta, of: serviceResource, row: b.ServiceRow, level: finding.Critical, grace: patience, partOf: b.partOf, affects: b.workloads,
 		saw: Reason{Cause: "no ready pod", Since: b.since}, meanwhile: finding.Is(finding.Progressing, "starting")}
 	f := &x.saw
+	if f.Short = "no ready pod"; b.all == 0 {
+		f.Short = "no pod matches " + b.Selector
+	}
 	if b.all == 0 && b.namesake != nil {
 		f.Cause, x.affects = "wrong selector", []kinds.ObjectName{b.namesake.BelongsTo()}
 		x.missedPod = b.namesake
@@ -327,6 +351,10 @@ func (b *backend) judge() (*suspect, finding.Verdict) {
 	switch {
 	case b.ready > 0:
 		why, level := b.wrongPort()
+		if stranger := b.findStranger(); why == "" && stranger != nil {
+			x.saw, x.level, x.partOf = *stranger, finding.Info, nil
+			break
+		}
 		if why == "" {
 			return nil, finding.Verdict{Health: finding.Fine, Finding: finding.Finding{Why: b.undeclaredPortHint()}}
 		}
@@ -350,35 +378,9 @@ func (b *backend) judge() (*suspect, finding.Verdict) {
 		f.Why = "Selector " + b.Selector + " matches no pods." + b.describeMismatch()
 	default:
 		v := finding.Is(finding.Unknown, noPods)
-		v.Why = "No running pod matches the selector (" + b.Selector + ")." + mayBeOnPurpose
+		v.Meaning = "No running pod matches the selector (" + b.Selector + ")." // for a route, which shows that it is not intended
+		v.Why = v.Meaning + " This may be intentional."
 		return nil, v
 	}
 	return x, finding.Verdict{}
-}
-
-// nearly returns a pod that a selector only misses by a typo, or nil.
-func nearly(selector string, pods map[kinds.ObjectName]*kinds.PodRow) (found *kinds.PodRow) {
-	for _, p := range pods {
-		has := strings.Split(string(p.Labels), ",")
-		missed := slices.DeleteFunc(strings.Split(selector, ","), func(label string) bool { return slices.Contains(has, label) })
-		if len(missed) == 1 && slices.ContainsFunc(has, func(label string) bool { return isTypo(missed[0], label) }) && (found == nil || p.Name < found.Name) {
-			found = p
-		}
-	}
-	return found
-}
-
-// isTypo reports whether two labels differ in one letter, or in the order of two. A digit, or a last letter behind a dash as in "zone-a",
-// tells siblings apart.
-func isTypo(a, b string) bool {
-	same := 0
-	for same < min(len(a), len(b)) && a[same] == b[same] {
-		same++
-	}
-	sibling := same > 0 && strings.Contains("-=", a[same-1:same]) && len(a) == same+1
-	for a, b = a[same:], b[same:]; a != "" && b != "" && a[len(a)-1] == b[len(b)-1]; {
-		a, b = a[:len(a)-1], b[:len(b)-1]
-	}
-	swapped := len(a) == 2 && len(b) == 2 && a[0] == b[1] && a[1] == b[0]
-	return (swapped || len(a) <= 1 && len(b) <= 1) && !sibling && !strings.ContainsAny(a+b, "0123456789")
 }

@@ -20,13 +20,17 @@ var (
 )
 
 // missingReference returns nil unless the kubelet reports a missing ConfigMap, Secret or key.
-func missingReference(said string) *Reason {
+func missingReference(namespace, said string) *Reason {
 	why := &Reason{Cause: "configuration"}
 
 	if m := missingKey.FindStringSubmatch(said); m != nil {
 		why.Why = fmt.Sprintf("%s %s has no key %s.", properKind(m[2]), strings.TrimSuffix(m[3], "."), m[1])
+		why.Culprit = coreObject(properKind(m[2]), namespace, after(strings.TrimSuffix(m[3], "."), "/"))
+		why.Short = "no key " + m[1] + " in " + why.Culprit.Kind + " " + why.Culprit.Name
 	} else if m := missingObject.FindStringSubmatch(said); m != nil {
 		why.Why = fmt.Sprintf("%s %s does not exist.", properKind(m[1]), m[2])
+		why.Culprit = coreObject(properKind(m[1]), namespace, m[2])
+		why.Short = "no " + why.Culprit.Kind + " " + m[2]
 	} else if m := missingVolumeKey.FindStringSubmatch(said); m != nil {
 		why.Why = fmt.Sprintf("The %s for volume %s has no key %s.", properKind(m[2]), m[1], m[3])
 	} else {
@@ -46,7 +50,7 @@ func properKind(s string) string {
 
 // configuration explains CreateContainerConfigError.
 func configuration(p *kinds.PodRow) *Reason {
-	if why := missingReference(p.Message); why != nil {
+	if why := missingReference(p.Namespace, p.Message); why != nil {
 		return why
 	}
 
@@ -55,7 +59,7 @@ func configuration(p *kinds.PodRow) *Reason {
 		why += " Set securityContext.runAsUser to a UID other than 0."
 	}
 
-	return &Reason{Cause: "configuration", Why: why}
+	return &Reason{Cause: "configuration", Short: podAndContainer.ReplaceAllString(p.Message, ""), Why: why}
 }
 
 const repeatedWithin = 15 * time.Minute
@@ -75,7 +79,8 @@ func starting(p *kinds.PodRow, events podEvents, now time.Time) *Reason {
 		case sandbox != nil:
 			return failedSandbox(p, sandbox)
 		case network != nil && (mount == nil || strings.HasSuffix(mount.Message, "not registered")):
-			return &Reason{Cause: "network", Why: "Node " + p.Node + " reports NetworkNotReady: " + withPeriod(after(network.Message, "message:")), Since: network.First}
+			return &Reason{Cause: "network", Short: "NetworkNotReady on " + p.Node, Culprit: nodeNamed(p.Node),
+				Why: "Node " + p.Node + " reports NetworkNotReady: " + withPeriod(after(network.Message, "message:")), Since: network.First}
 		case mount != nil:
 			return failedMount(mount)
 		}
@@ -83,13 +88,20 @@ func starting(p *kinds.PodRow, events podEvents, now time.Time) *Reason {
 
 	subject := describeContainer(p, p.Failing)
 	if failure := events.ofContainer(p.Failing).probeFailure(startup); failure != nil && strings.HasPrefix(p.Status, "Init:") {
-		return &Reason{Cause: "probe", Why: subject + " is failing its startup probe" + describeProbeFailure(p, p.Failing, startup, failure)}
+		return &Reason{Cause: "probe", Short: startup.summarize(failure),
+			Why: subject + " is failing its startup probe" + describeProbeFailure(p, p.Failing, startup, failure)}
 	}
 	if p.Initializing && strings.HasPrefix(p.Status, "Init:") { // otherwise only sidecars run
-		return &Reason{Cause: "init container", Why: subject + " has not completed (" + p.Status + "). Check its log."}
+		return &Reason{Cause: "init container", Short: "waits for init container " + p.Failing,
+			Why: subject + " has not completed (" + p.Status + "). Check its log."}
 	}
 
-	return &Reason{Cause: doesNotStart, Why: "The containers have not started, perhaps because an image is still being pulled.", silent: "Node " + p.Node}
+	if p.Message != "" {
+		return &Reason{Cause: doesNotStart, Short: p.Status + ": " + p.Message, Why: "The containers have not started: " + withPeriod(p.Message)}
+	}
+
+	return &Reason{Cause: doesNotStart, Short: "containers not started",
+		Why: "The containers have not started, perhaps because an image is still being pulled.", silent: "Node " + p.Node}
 }
 
 // mountFailure prefers an event with a cause to the timeout that the kubelet reports every two minutes.
@@ -110,7 +122,7 @@ func mountFailure(events podEvents) (timeout *kinds.EventRow) {
 }
 
 func failedMount(e *kinds.EventRow) *Reason {
-	why := missingReference(e.Message)
+	why := missingReference(e.About.Namespace, e.Message)
 	if why == nil {
 		why = &Reason{Cause: Volume, Why: e.Reason + ": " + withPeriod(e.Message)}
 	}
@@ -121,14 +133,14 @@ func failedMount(e *kinds.EventRow) *Reason {
 
 func failedSandbox(p *kinds.PodRow, e *kinds.EventRow) *Reason {
 	said := withPeriod(strings.TrimSuffix(sandboxLayers.ReplaceAllString(e.Message, ""), ": unknown"))
-	why := &Reason{Since: e.First}
+	why := &Reason{Since: e.First, Short: "no sandbox: " + strings.TrimSuffix(said, ".")}
 
 	switch {
 	case containsAny(e.Message, "sandbox image", "failed pulling image"):
-		why.Cause = imagePullCause
+		why.Cause, why.Culprit = imagePullCause, nodeNamed(p.Node)
 		why.Why = "Node " + p.Node + " cannot pull the sandbox image: " + said
 	case containsAny(e.Message, "network for sandbox", "network sandbox", "network for pod", "networkPlugin", "NetworkPlugin"):
-		why.Cause = "network"
+		why.Cause, why.Culprit = "network", nodeNamed(p.Node)
 		why.Why = "The pod network cannot be set up on node " + p.Node + ": " + said
 	default:
 		why.Cause = doesNotStart

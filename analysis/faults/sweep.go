@@ -7,17 +7,15 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/analysis/helm"
-	"fathom/analysis/needs"
 	"fathom/analysis/refs"
-	"fathom/analysis/webhooks"
 	"fathom/cluster"
 	"fathom/internal/coverage"
 	"fathom/internal/finding"
 	"fathom/watchers"
+	"fathom/watchers/encoded"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
@@ -29,6 +27,9 @@ type sweep struct {
 	certificates certificates
 	mounts       int  // the version by which the claims were judged
 	KeepAll      bool // the verdicts on objects without a fault are kept, too
+
+	forOne        bool // it judges one object, and opens no watch
+	lacksSiblings bool // of that object
 }
 
 // Scanned is what is kept of a kind.
@@ -40,13 +41,27 @@ type Scanned struct {
 	mute     bool            // none of its objects has a status, so nothing can be said about them
 	bound    map[string]bool // the namespaces of the objects, if they are claims with a volume
 
-	reports  map[kinds.ObjectName]*needs.Report // on pod templates
-	requests nodeRequests                       // see [sweep.scanRequests]
-	evidence map[kinds.ObjectName]evidence      // by pod
+	reports  map[kinds.ObjectName]*templateReport
+	requests nodeRequests  // see [sweep.scanRequests]
+	read     coverage.Read // of the objects that the passes have taken
 }
 
 // Complete reports whether all objects were read.
 func (k Scanned) Complete() bool { return !isGap(k.gap) }
+
+// addUnlessSuspected adds the suspects of the objects against which no earlier rule has anything.
+func (k *Scanned) addUnlessSuspected(more []*suspect) {
+	if len(more) == 0 {
+		return
+	}
+
+	suspected := sets.New[string]()
+	for _, x := range k.suspects {
+		suspected.Insert(x.ID())
+	}
+
+	k.suspects = append(k.suspects, slices.DeleteFunc(more, func(x *suspect) bool { return suspected.Has(x.ID()) })...)
+}
 
 // calm is the verdict on a version of an object that is no suspect.
 type calm struct {
@@ -54,10 +69,10 @@ type calm struct {
 	version string
 }
 
-func newSweep(h *watchers.Hub, namespace string, secrets bool) *sweep {
-	s := &sweep{certificates: certificates{never: !secrets}}
+func newSweep(h *watchers.Hub, namespace string) *sweep {
+	s := &sweep{certificates: certificates{forbidden: func() bool { return true }}}
 	s.Hub, s.Namespace, s.Scan = h, namespace, s.look
-	s.Order = scan.Order{First: first, Last: []string{"services", "networkpolicies.networking.k8s.io"}} // these wait for the pods
+	s.Order = scan.Order{First: first, Last: waitForPods}
 	s.Never = sets.List(sets.New(never...).Delete(WithTemplates...))
 	s.Also = map[string]func(context.Context) (Scanned, error){}
 	s.Seldom = func(k Scanned) bool { return k.mute && k.routers == nil }
@@ -79,6 +94,9 @@ func (s *sweep) AddRouters(g *refs.Graph) {
 
 // first are the kinds that are most likely to explain something, and therefore read first.
 var first = []string{"persistentvolumeclaims", "horizontalpodautoscalers.autoscaling", "apiservices.apiregistration.k8s.io", "certificates.cert-manager.io", "persistentvolumes"}
+
+// waitForPods are the kinds whose rules need the list of pods, and that are therefore read last.
+var waitForPods = append(slices.Clone(WithTemplates), "services", fullName(networkPolicies))
 
 // never are kinds that have no faults of their own. Those that are watched need not be read, except [WithTemplates].
 var never = []string{"pods", "nodes", "namespaces", "events", "events.events.k8s.io", "deployments.apps", "statefulsets.apps", "daemonsets.apps", "replicasets.apps",
@@ -124,100 +142,75 @@ func listInEach(ctx context.Context, r watchers.Reader, selections []string, q w
 }
 
 func (s *sweep) watchedPods(ctx context.Context) ([]feed.Row, coverage.Read) {
-	return watchers.ListRows[feed.Row](ctx, s.Hub, watchers.Query{GVR: kinds.Pods(), Namespace: s.Namespace, From: watchers.FromWatch})
+	query := watchers.Query{GVR: kinds.Pods(), Namespace: s.Namespace, From: watchers.FromWatch}
+	if s.forOne {
+		query.From, query.FirstPage = watchers.FromOpenWatch, true
+	}
+
+	pods, read := watchers.ListRows[feed.Row](ctx, s.Hub, query)
+	if read.More > 0 {
+		read.Err = errTooMany
+	}
+
+	return pods, read
 }
 
-// look reads all objects of a kind.
+// look reads a kind in its turn. Secrets and ConfigMaps are only of interest as Helm's storage.
 func (s *sweep) look(ctx context.Context, r cluster.Resource) (k Scanned, err error) {
-	switch r.FullName() {
-	case "services":
-		return s.Services(ctx)
-	case networkPolicies.GVR.GroupResource().String():
-		return s.policies(ctx)
-	case "deployments.apps", "statefulsets.apps", "daemonsets.apps":
-		return s.scanTemplates(ctx, kinds.Discovered(r))
-	case "secrets":
-		k.suspects, err = s.releases(helm.Secrets)(ctx)
-		return k, err
-	case "configmaps":
-		k.suspects, err = s.releases(helm.ConfigMaps)(ctx)
-		return k, err
+	for _, storage := range []kinds.Resource{helm.Secrets, helm.ConfigMaps} {
+		if r.FullName() == fullName(storage) {
+			k.suspects, err = s.releases(storage)(ctx)
+			return k, err
+		}
 	}
-	of := kinds.Discovered(r)
-	return s.Objects(ctx, of, func(take func(*unstructured.Unstructured)) error { return s.listObjects(ctx, of, take).Err })
+
+	return s.ScanKind(ctx, kinds.Discovered(r))
 }
 
-// Objects judges the objects that each hands over.
-func (s *sweep) Objects(ctx context.Context, of kinds.Resource, each func(func(*unstructured.Unstructured)) error) (k Scanned, err error) {
-	status, now, isClaim := false, s.Hub.Now(), of.GVR.GroupResource() == claims
-	holders := refs.Holders{Reader: s.Hub}
-	pending := pendingClaims{}
-	var templates needs.Templates
-	var withHooks []hooked
-	k.others = map[string]calm{}
-	var controllers, full []*suspect
-	bound := map[types.NamespacedName]boundClaim{}
-	if isClaim {
-		s.mounts = s.Hub.Mounts().Version()
+// ScanKind reads and judges all objects of a kind.
+func (s *sweep) ScanKind(ctx context.Context, of kinds.Resource) (Scanned, error) {
+	return s.JudgeObjects(ctx, of, func(take func(watchers.Object)) error {
+		if !slices.Contains(workloads, of.GVR) {
+			return s.listObjects(ctx, of, func(o *unstructured.Unstructured) { take(o) }).Err
+		}
+
+		const annotations, managedFields = 12, 17
+		cut := encoded.Cut{encoded.Metadata: encoded.Drop(annotations, managedFields)}
+
+		if read := s.list(ctx, of, watchers.AsTyped(of.Kind, cut, take)); read.Level() == coverage.Failed {
+			return read.Err
+		}
+		return nil // the watch of the same kind reports that it is withheld
+	})
+}
+
+// JudgeObjects runs the passes of all rules for a kind over the objects that each hands over.
+func (s *sweep) JudgeObjects(ctx context.Context, of kinds.Resource, each func(func(watchers.Object)) error) (Scanned, error) {
+	var passes []pass
+	for _, r := range rules {
+		if r.start != nil && r.appliesTo(of) {
+			passes = append(passes, r.start(s, of))
+		}
 	}
-	network := networkRules{sweep: s, of: of}
+
 	delivered := false
-	err = each(func(o *unstructured.Unstructured) {
-		network.take(o)
+	err := each(func(o watchers.Object) {
 		delivered = true
-		_, has := o.Object["status"]
-		status = status || has
-		k.mute = !status && o.Object["webhooks"] == nil && withHooks == nil
-		if of.GVR == kinds.CronJobs() {
-			templates.Add(o)
-		}
-		if isClaim && watchers.TextAt(o.Object, "status", "phase") == "Bound" {
-			if k.bound == nil {
-				k.bound = map[string]bool{}
-			}
-			k.bound[o.GetNamespace()] = true
-			if !OfObject(o, of)(now).Health.IsFault() {
-				bound[types.NamespacedName{Namespace: o.GetNamespace(), Name: o.GetName()}] = boundClaim{kinds.MetaFrom(o), watchers.TextAt(o.Object, "spec", "volumeName")}
-			}
-			if x := s.full(o, of, now); x != nil {
-				full = append(full, x)
-				return
-			}
-		}
-		x, v := suspicion(o, of)
-		if hooks := webhooks.FailClosed(o); hooks != nil && x == nil {
-			withHooks = append(withHooks, hooked{kinds.MetaFrom(o), hooks})
-		}
-		if (v.Health == finding.Progressing || x != nil && x.saw.Since.After(now)) && hasReplicas(o) {
-			controllers = append(controllers, &suspect{Meta: kinds.MetaFrom(o), of: of, readAt: now})
-		}
-		switch {
-		case x != nil:
-			pending.add(x, o)
-			x.readAt = now
-			if x.saw.protected {
-				x.saw = deleting(o, holders.Protection(ctx, of, o))
-			}
-			k.suspects = append(k.suspects, x)
-		case s.KeepAll:
-			m := kinds.Meta{UID: string(o.GetUID()), Namespace: o.GetNamespace(), Name: o.GetName()}
-			k.others[m.ID()] = calm{v, o.GetResourceVersion()}
-		}
-		if refs.LeadsToServices(of.GVR.Group, of.Kind) {
-			k.routers = append(k.routers, refs.ObjectOf(of, o, s.Namespace))
+		for _, p := range passes {
+			p.offer(o)
 		}
 	})
-	k.suspects = slices.Concat(k.suspects, s.failing(ctx, controllers, now), s.deadWebhooks(ctx, of, withHooks, now))
-	s.CheckTemplates(ctx, of, templates, &k)
-	if isClaim {
-		s.explainPending(ctx, pending)
-		k.suspects = slices.Concat(k.suspects, full, s.obstructed(ctx, of, bound, now)) // the last suspect of a claim gives its verdict
-	}
 
-	network.addTo(ctx, &k)
+	k := Scanned{others: map[string]calm{}, read: coverage.Read{Resource: fullName(of), Err: err}}
+	for _, p := range passes {
+		if p.finish != nil {
+			p.finish(ctx, &k)
+		}
+	}
+	k.mute = k.mute && !hasOwnRule(of)
 
 	if (delivered || coverage.CoveredBy(err) != nil) && coverage.IsWithheld(err) { // the objects that were read keep their verdicts
-		k.gap = watchers.GapOf(of.GVR.GroupResource().String(), err)
+		k.gap = watchers.GapOf(fullName(of), err)
 		return k, nil
 	}
 

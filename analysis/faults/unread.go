@@ -39,6 +39,17 @@ func (j *Judge) noteState(in watchers.Inputs, key watchers.Key) {
 	}
 }
 
+// IsLoading reports whether the first list of a watch is still arriving.
+func (j *Judge) IsLoading() bool {
+	for _, u := range j.unread {
+		if u.loading {
+			return true
+		}
+	}
+
+	return false
+}
+
 // readFirstPage lists rows without opening a watch, and records a failure.
 func (j *Judge) readFirstPage(ctx context.Context, r watchers.Reader, q watchers.Query) (rows []feed.Row, all bool) {
 	q.From = watchers.FromOpenWatch

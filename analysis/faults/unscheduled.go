@@ -20,23 +20,26 @@ var (
 func (j *Judge) unscheduled(p *kinds.PodRow, now time.Time) *Reason {
 	if p.Unscheduled == "" {
 		name := cmp.Or(p.Spec().SchedulerName, corev1.DefaultSchedulerName)
-		return &Reason{Cause: "no scheduler", Why: "No scheduler has picked up the pod. Check that " + name + " (schedulerName) is running."}
+		return &Reason{Cause: "no scheduler", Short: "not picked up by " + name, Culprit: kinds.ObjectName{Kind: "Scheduler", Name: name},
+			Why: "No scheduler has picked up the pod. Check that " + name + " (schedulerName) is running."}
 	}
 	if m := missingClaim.FindStringSubmatch(p.Unscheduled); m != nil {
-		return &Reason{Cause: Volume, Why: "PVC " + m[1] + " does not exist."}
+		return &Reason{Cause: Volume, Short: "no PVC " + m[1], Culprit: coreObject("PersistentVolumeClaim", p.Namespace, m[1]),
+			Why: "PVC " + m[1] + " does not exist."}
 	}
 	if unboundClaim.MatchString(p.Unscheduled) {
 		why := lacksVolume("The pod's PVC", ".")       // the PVC says more, see [Fault.with]
 		if schedule.HasSeveralReasons(p.Unscheduled) { // a node that has a volume may refuse the pod
-			why.Why += " " + j.explainRejections(p, now)
+			why.Why += " " + j.explainRejections(p, now).Sentence
 		}
 		return why
 	}
 
-	return &Reason{Cause: NoNodeFits, Why: j.explainRejections(p, now)}
+	rejections := j.explainRejections(p, now)
+	return &Reason{Cause: NoNodeFits, Short: rejections.Short, Why: rejections.Sentence}
 }
 
-func (j *Judge) explainRejections(p *kinds.PodRow, now time.Time) string {
+func (j *Judge) explainRejections(p *kinds.PodRow, now time.Time) schedule.Explanation {
 	if now.Sub(j.capacity.derived).Abs() >= again {
 		j.capacity.invalidate()
 		j.capacity.derived = now

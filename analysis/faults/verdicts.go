@@ -53,7 +53,10 @@ func (j *Judge) Verdicts(now time.Time, scanned map[string]scan.Result[Scanned])
 			}
 			p := &part{Fault: why.fault(s.Meta, s.of, s.level), waiter: s.waiter, told: s.waiter != ""} // that pod has the row
 			p.Row, p.ReadAt, p.Affects = s.row, s.readAt, s.affects
-			p.finalizers = s.finalizers
+			p.finalizers, p.StandsFor = s.finalizers, s.standsFor
+			if s.of.GVR == kinds.CronJobs() {
+				p.Fault = v.withLatestJob(p.Fault)
+			}
 			if s.of == Operator { // its workload is watched, so the fault ends as soon as that is scaled up
 				w, _ := j.owners[s.affects[0]].(*kinds.WorkloadRow)
 				if p.Row = w; w == nil || s.scaledTo0 && w.Desired > 0 {
@@ -116,9 +119,7 @@ func (v *Verdicts) Of(of kinds.Resource, row feed.Row) finding.Verdict {
 		}
 		return finding.Is(finding.Fine, "")
 	case *kinds.CronJobRow:
-		if own := v.byID[r.ID()]; own.Health.IsFault() {
-			return own
-		} else if r.Suspended {
+		if r.Suspended {
 			return finding.Is(finding.Resting, "suspended")
 		}
 		for job := range v.judge.runs[of.NameOf(r)] {
@@ -163,8 +164,8 @@ func (v *Verdicts) fault(of kinds.Resource, row feed.Row) (f *Fault) {
 	case *kinds.JobRow:
 		f = v.judge.job(id, r, v.now)
 	case *kinds.CronJobRow:
-		if r.Suspended {
-			return nil
+		if own := v.scannedFault(r); r.Suspended || own != nil {
+			return own
 		}
 		if f = v.judge.cronJob(id, v.now); f == nil {
 			return v.latentFault(id)
@@ -176,6 +177,47 @@ func (v *Verdicts) fault(of kinds.Resource, row feed.Row) (f *Fault) {
 		return nil
 	}
 	return v.withTemplate(f.with(v.partsOf[f.Of.NameOf(f)]))
+}
+
+// scannedFault returns the fault that a scan has found in an object, or nil.
+func (v *Verdicts) scannedFault(row feed.Row) *Fault {
+	if !v.byID[row.ID()].Health.IsFault() {
+		return nil
+	}
+
+	for _, p := range slices.Backward(v.parts) {
+		if p.ID() == row.ID() {
+			return p.Fault
+		}
+	}
+	return nil
+}
+
+// faultOf returns the fault of an object of any kind, or nil.
+func (v *Verdicts) faultOf(of kinds.Resource, row feed.Row) *Fault {
+	if node, ok := row.(*kinds.NodeRow); ok {
+		if why, level := nodeReason(node, v.now); why != nil {
+			return v.judge.fault(node, nodeResource, level, why)
+		}
+	}
+
+	return cmp.Or(v.fault(of, row), v.scannedFault(row))
+}
+
+// withLatestJob gives a CronJob one verdict, if both it and its Job have a fault.
+func (v *Verdicts) withLatestJob(own *Fault) *Fault {
+	job := v.judge.cronJob(own.ObjectName(), v.now)
+	if job == nil || own.Cause == StuckDeletion {
+		return own
+	}
+
+	why := own.reason.and(job.reason)
+	why.Culprit = job.ObjectName()
+
+	out := own.restated(why, max(own.Severity, job.Severity))
+	out.PodRow = job.PodRow
+
+	return out
 }
 
 // lag is how old a scan may be to count for an object that has changed since. A fault stays until it is read again.
@@ -203,14 +245,6 @@ func (v *Verdicts) ofScanned(of kinds.Resource, m *kinds.Meta) finding.Verdict {
 	return was.Verdict
 }
 
-// scannedWith returns the full name of the resource whose scan judges the objects of a resource.
-func scannedWith(of kinds.Resource) string {
-	if of == ingressResource {
-		return "services"
-	}
-	return of.GVR.GroupResource().String()
-}
-
 // workloadHealth returns the verdict on a workload that has no fault.
 func workloadHealth(w *kinds.WorkloadRow) finding.Verdict {
 	switch {
@@ -232,5 +266,5 @@ func Judged(of kinds.Resource) bool {
 		return kinds.Of(of.GVR) != nil && of.GVR != kinds.Events() && of.GVR != kinds.EndpointSlices()
 	}
 	builtin, err := scheme.Scheme.New(of.GVR.GroupVersion().WithKind(of.Kind))
-	return err != nil || reflect.ValueOf(builtin).Elem().FieldByName("Status").IsValid()
+	return err != nil || hasOwnRule(of) || reflect.ValueOf(builtin).Elem().FieldByName("Status").IsValid()
 }

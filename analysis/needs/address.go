@@ -3,6 +3,7 @@ package needs
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
 	"regexp"
 	"slices"
 	"strconv"
@@ -19,20 +20,23 @@ const longestAddress = 512
 // address is a host that may be a Service. It has nothing else of the value, which may contain credentials.
 type address struct {
 	host, port string
+	usualPort  string // of its scheme
 	service    kinds.ObjectName
 	qualified  bool // by ".svc", so that it can only be a Service
 
-	source  string // "DB_HOST (ConfigMap settings)"
+	source  string // "environment variable DB_HOST (ConfigMap settings)"
 	paired  bool   // the port is that of another variable
 	inDoubt bool   // the container may see another value
 }
 
 var (
-	hostAndPort = regexp.MustCompile(`^([a-z][a-z0-9.-]*)(?::(\d{1,5}))?(?:/.*)?$`)
+	hostAndPort = regexp.MustCompile(`^([a-z][a-z0-9.-]*|\d+\.\d+\.\d+\.\d+)(?::(\d{1,5}))?(?:/.*)?$`)
 
 	// Other schemes, such as s3 and unix, are not followed by a host.
 	networkSchemes = sets.New("http", "https", "ws", "wss", "grpc", "grpcs", "tcp", "udp", "postgres", "postgresql", "mysql", "mariadb",
 		"sqlserver", "mongodb", "redis", "rediss", "amqp", "amqps", "nats", "mqtt", "ldap", "ldaps", "smtp")
+
+	usualPorts = map[string]string{"http": "80", "https": "443"}
 
 	// Words in the names of variables.
 	hostWords     = sets.New("HOST", "ADDR", "ADDRESS", "PGHOST")
@@ -71,7 +75,7 @@ func parseAddresses(variable, value string) (all []address) {
 		}
 
 		a, ok := parseHost(match[1])
-		a.port = match[2]
+		a.port, a.usualPort = match[2], usualPorts[scheme]
 
 		isDialled := networkSchemes.Has(scheme) || scheme == "" && (hostWords.Has(lastWord) || a.port != "" && endpointWords.Has(lastWord))
 		if ok && (a.qualified || isDialled) {
@@ -108,6 +112,10 @@ func cutToHosts(value string) (scheme, hosts string) {
 }
 
 func parseHost(host string) (a address, ok bool) {
+	if ip, err := netip.ParseAddr(host); err == nil { // only the Services tell whose it is
+		return address{host: host, service: nameOf("Service", "", "")}, ip.IsGlobalUnicast()
+	}
+
 	name, qualified := strings.CutSuffix(strings.TrimSuffix(strings.TrimSuffix(host, "."), ".cluster.local"), ".svc")
 	if !qualified {
 		name = host
@@ -138,7 +146,7 @@ func (a address) locate(namespace, variable string, settings map[string]setting)
 	a.service.Namespace = cmp.Or(a.service.Namespace, namespace)
 	a.inDoubt = settings[variable].shadowed
 
-	a.source = variable
+	a.source = "environment variable " + variable
 	if from := settings[variable].configMap; from != "" {
 		a.source += " (ConfigMap " + from + ")"
 	}
@@ -158,9 +166,10 @@ func (a address) locate(namespace, variable string, settings map[string]setting)
 // check compares an address with its Service, which is nil if it does not exist. A short name without a Service is
 // no firm evidence, because the node's search domains may resolve it.
 func (a address) check(service *kinds.ServiceRow) (problem *Problem, firm bool) {
-	text := fmt.Sprintf("environment variable %s points to %s, but Service %s/%s", a.source, strings.TrimSuffix(a.host+":"+a.port, ":"), a.service.Namespace, a.service.Name)
+	text := fmt.Sprintf("%s points to %s, but Service %s/%s", a.source, strings.TrimSuffix(a.host+":"+a.port, ":"), a.service.Namespace, a.service.Name)
 	if service == nil {
-		return &Problem{Object: a.service, Absent: true, Text: text + " does not exist"}, a.qualified && !a.inDoubt
+		return &Problem{Object: a.service, Absent: true, Short: "no Service " + a.service.Name,
+			Text: text + " does not exist"}, a.qualified && !a.inDoubt
 	}
 
 	reachesAnyPort := service.ClusterIP == corev1.ClusterIPNone || service.Type == string(corev1.ServiceTypeExternalName)
@@ -168,5 +177,6 @@ func (a address) check(service *kinds.ServiceRow) (problem *Problem, firm bool) 
 		return nil, false
 	}
 
-	return &Problem{Object: a.service, Text: text + " only exposes " + service.Ports}, !a.paired && !a.inDoubt
+	return &Problem{Object: a.service, Short: "Service " + a.service.Name + " has no port " + a.port,
+		Text: text + " only exposes " + service.Ports}, !a.paired && !a.inDoubt
 }

@@ -1,39 +1,106 @@
 package needs
 
 import (
+	"cmp"
 	"context"
+	"strings"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
 
-// CalledServices returns the Services that the addresses in a pod's environment may name. They need not exist.
-func CalledServices(ctx context.Context, r watchers.Reader, namespace string, spec *corev1.PodSpec) []kinds.ObjectName {
+// Call is an address in a container's environment or arguments that may be a Service.
+type Call struct {
+	Service    kinds.ObjectName // without a name if the host is an IP address that is not known
+	Host, Port string           // the port may be empty
+	Source     string           // "environment variable DB_HOST"
+}
+
+// String returns a clause.
+func (c Call) String() string {
+	return c.Source + " points to " + strings.TrimSuffix(c.Host+":"+c.Port, ":")
+}
+
+func (a address) call() Call {
+	return Call{Service: a.service, Host: a.host, Port: cmp.Or(a.port, a.usualPort), Source: a.source}
+}
+
+// Calls returns the addresses of a pod. Their Services need not exist.
+func Calls(ctx context.Context, r watchers.Reader, namespace string, spec *corev1.PodSpec) (calls []Call) {
 	template := &Template{Meta: kinds.Meta{Namespace: namespace}, environments: environmentsOf(spec)}
 	objects := Objects{}
 
 	for _, env := range template.environments {
 		for _, name := range env.configMaps() {
-			lookup := r.Get(ctx, ResourceOf("ConfigMap"), namespace, name)
-			if !lookup.Found() {
-				continue
+			if data := ReadConfigMap(ctx, r, namespace, name); data != nil {
+				objects[nameOf("ConfigMap", namespace, name)] = Object{Data: data}
 			}
-
-			values, _ := lookup.Object.Object["data"].(map[string]any)
-			data := map[string]string{}
-			for key := range values {
-				data[key] = watchers.TextAt(values, key)
-			}
-			objects[nameOf("ConfigMap", namespace, name)] = Object{Data: data}
 		}
 	}
 
-	var services []kinds.ObjectName
 	for _, a := range template.addresses(objects) {
-		services = append(services, a.service)
+		calls = append(calls, a.call())
 	}
 
-	return services
+	return calls
+}
+
+// ReadConfigMap returns the text values of a ConfigMap, or nil if it was not found.
+func ReadConfigMap(ctx context.Context, r watchers.Reader, namespace, name string) map[string]string {
+	lookup := r.Get(ctx, ResourceOf("ConfigMap"), namespace, name)
+	if !lookup.Found() {
+		return nil
+	}
+
+	values, _ := lookup.Object.Object["data"].(map[string]any)
+	data := map[string]string{}
+	for key := range values {
+		data[key] = watchers.TextAt(values, key)
+	}
+
+	return data
+}
+
+// Caller is what decides, besides the destination, whether the pods of a template can connect.
+type Caller struct {
+	namespace   string
+	labels      map[string]string
+	hostNetwork bool
+	dnsPolicy   corev1.DNSPolicy
+	dnsConfig   *corev1.PodDNSConfig
+}
+
+// callerOf returns nil for a CronJob, which mostly has no running pod.
+func callerOf(workload watchers.Object) *Caller {
+	var template *corev1.PodTemplateSpec
+
+	switch o := workload.(type) {
+	case *appsv1.Deployment:
+		template = &o.Spec.Template
+	case *appsv1.StatefulSet:
+		template = &o.Spec.Template
+	case *appsv1.DaemonSet:
+		template = &o.Spec.Template
+	}
+	if template == nil || len(template.Labels) == 0 {
+		return nil
+	}
+
+	spec := &template.Spec
+	return &Caller{workload.GetNamespace(), template.Labels, spec.HostNetwork, spec.DNSPolicy, spec.DNSConfig}
+}
+
+// Selector selects its pods.
+func (c *Caller) Selector() string { return labels.FormatLabels(c.labels) }
+
+// Pod returns a pod with nothing but these settings.
+func (c *Caller) Pod() *corev1.Pod {
+	pod := &corev1.Pod{Spec: corev1.PodSpec{HostNetwork: c.hostNetwork, DNSPolicy: c.dnsPolicy, DNSConfig: c.dnsConfig}}
+	pod.Namespace, pod.Labels = c.namespace, c.labels
+
+	return pod
 }

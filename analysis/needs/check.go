@@ -25,6 +25,10 @@ type Report struct {
 	// These only explain a fault that pods already have.
 	Doubtful    []Problem // addresses
 	PullSecrets []Problem
+
+	// Calls are the addresses of Services that exist. Caller is nil if there are none.
+	Calls  []Call
+	Caller *Caller
 }
 
 // Clean reports whether everything could be checked, and nothing was found.
@@ -39,6 +43,7 @@ func Check(ctx context.Context, r watchers.Reader, templates Templates) []*Repor
 		objects:  Objects{},
 		gaps:     map[kinds.ObjectName]coverage.Gap{},
 		services: map[kinds.ObjectName]*kinds.ServiceRow{},
+		byIP:     map[string]kinds.ObjectName{},
 	}
 	v.readNeeds(ctx, templates)
 
@@ -99,7 +104,14 @@ func (v *inventory) report(t *Template, addresses []address) *Report {
 	}
 
 	for _, a := range addresses {
-		if a.qualified {
+		if call, ok := v.callOf(a); ok && t.caller != nil && !slices.Contains(r.Calls, call) {
+			r.Calls, r.Caller = append(r.Calls, call), t.caller
+		}
+		if !t.clusterDNS || a.service.Name == "" { // so a missing Service proves nothing
+			continue
+		}
+
+		if a.qualified && !a.inDoubt {
 			r.keepWorst(v.gaps[a.service])
 		}
 
@@ -119,6 +131,16 @@ func (v *inventory) report(t *Template, addresses []address) *Report {
 	}
 
 	return r
+}
+
+func (v *inventory) callOf(a address) (_ Call, exists bool) {
+	call := a.call()
+	if name, ok := v.byIP[a.host]; ok {
+		call.Service = name
+		return call, true
+	}
+
+	return call, v.services[a.service] != nil
 }
 
 func (r *Report) keepWorst(gap coverage.Gap) {

@@ -1,6 +1,7 @@
 package needs
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -12,16 +13,17 @@ import (
 type environment struct {
 	from      []corev1.EnvFromSource
 	variables []corev1.EnvVar
+	arguments []address
+}
+
+func usesClusterDNS(spec *corev1.PodSpec) bool {
+	clusterFirst := spec.DNSPolicy == "" || spec.DNSPolicy == corev1.DNSClusterFirst
+	return clusterFirst && !spec.HostNetwork || spec.DNSPolicy == corev1.DNSClusterFirstWithHostNet
 }
 
 func environmentsOf(spec *corev1.PodSpec) (all []environment) {
-	clusterFirst := spec.DNSPolicy == "" || spec.DNSPolicy == corev1.DNSClusterFirst
-	if usesClusterDNS := clusterFirst && !spec.HostNetwork || spec.DNSPolicy == corev1.DNSClusterFirstWithHostNet; !usesClusterDNS {
-		return nil
-	}
-
 	for _, c := range slices.Concat(spec.InitContainers, spec.Containers) {
-		env := environment{from: c.EnvFrom}
+		env := environment{from: c.EnvFrom, arguments: argumentAddresses(&c)}
 
 		for _, v := range c.Env {
 			overrides := len(c.EnvFrom) > 0 || slices.ContainsFunc(env.variables, func(w corev1.EnvVar) bool { return w.Name == v.Name })
@@ -97,12 +99,15 @@ func (t *Template) addresses(objects Objects) (all []address) {
 
 		for _, name := range slices.Sorted(maps.Keys(settings)) {
 			for _, a := range parseAddresses(name, settings[name].value) {
-				if !slices.Contains(t.ownHosts, a.host) {
-					all = append(all, a.locate(t.Namespace, name, settings))
-				}
+				all = append(all, a.locate(t.Namespace, name, settings))
 			}
+		}
+
+		for _, a := range env.arguments {
+			a.service.Namespace = cmp.Or(a.service.Namespace, t.Namespace)
+			all = append(all, a)
 		}
 	}
 
-	return all
+	return slices.DeleteFunc(all, func(a address) bool { return slices.Contains(t.ownHosts, a.host) })
 }

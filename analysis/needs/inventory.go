@@ -26,7 +26,8 @@ type inventory struct {
 	objects      Objects
 	gaps         map[kinds.ObjectName]coverage.Gap
 	services     map[kinds.ObjectName]*kinds.ServiceRow
-	withServices sets.Set[string] // namespaces
+	byIP         map[string]kinds.ObjectName // Services
+	withServices sets.Set[string]            // namespaces
 }
 
 // ResourceOf returns the resource of a needed kind.
@@ -66,6 +67,7 @@ func (v *inventory) readConfigMaps(ctx context.Context, wanted names) {
 func (v *inventory) readServices(ctx context.Context, wanted names) {
 	v.read(ctx, watchers.Query{GVR: kinds.Services(), From: watchers.FromOpenWatch}, wanted, watchers.AsRows(nil, func(s *kinds.ServiceRow) {
 		v.withServices.Insert(s.Namespace)
+		v.byIP[s.ClusterIP] = nameOf("Service", s.Namespace, s.Name)
 
 		if name := nameOf("Service", s.Namespace, s.Name); wanted.Has(name) {
 			v.objects[name] = Object{}

@@ -1,5 +1,5 @@
 // Package needs checks what a pod template depends on: the objects without which its next pod cannot start, and the
-// Services that its environment names. Running pods show neither.
+// Services that its environment and arguments name. Running pods show neither.
 package needs
 
 import (
@@ -37,6 +37,7 @@ type Objects map[kinds.ObjectName]Object
 type Problem struct {
 	Object kinds.ObjectName
 	Absent bool   // the object itself, and not only a key or a port
+	Short  string // for a row
 	Text   string // a clause without a period
 	Quota  string // a sentence, if a ResourceQuota prevents creating the object
 }
@@ -164,7 +165,12 @@ func Unmet(all []Need, objects Objects) (problems []Problem) {
 			text += " has no key " + need.Key + ", only " + figure.Some(slices.Sorted(maps.Keys(object.Data)), 4)
 		}
 
-		problems = append(problems, Problem{Object: need.Object, Absent: object.Absent, Text: text})
+		short := need.Object.Kind + " " + need.Object.Name
+		if !object.Absent {
+			short = "key " + need.Key + " in " + short
+		}
+
+		problems = append(problems, Problem{Object: need.Object, Absent: object.Absent, Short: "no " + short + " for the next pod", Text: text})
 	}
 
 	return problems

@@ -22,6 +22,8 @@ type Template struct {
 	pullSecrets  []Need
 	environments []environment
 	ownHosts     []string // in /etc/hosts
+	clusterDNS   bool
+	caller       *Caller // may be nil
 }
 
 // Templates collects the templates from which pods will be created.
@@ -30,6 +32,10 @@ type Templates []*Template
 // Add takes a Deployment, StatefulSet, DaemonSet or CronJob, typed or not. It ignores other objects, and workloads
 // that are suspended, scaled to 0 or being deleted.
 func (all *Templates) Add(o watchers.Object) {
+	if typed, ok := refs.Typed(o).(watchers.Object); ok {
+		o = typed
+	}
+
 	spec, active := nextPod(o)
 	if !active || o.GetDeletionTimestamp() != nil {
 		return
@@ -41,6 +47,8 @@ func (all *Templates) Add(o watchers.Object) {
 		Needs:        OfPod(o.GetNamespace(), spec),
 		environments: environmentsOf(&spec),
 		ownHosts:     []string{spec.Hostname},
+		clusterDNS:   usesClusterDNS(&spec),
+		caller:       callerOf(o),
 	}
 
 	for _, secret := range spec.ImagePullSecrets {

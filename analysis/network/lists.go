@@ -20,21 +20,29 @@ type lists struct {
 }
 
 type listing struct {
-	rows       []feed.Row
-	gap        coverage.Gap
-	namespaces sets.Set[string] // of the rows
+	rows            []feed.Row
+	gap             coverage.Gap
+	namespaces, ids sets.Set[string] // of the rows
 }
 
 // read adds the objects of a query, as the watch of their resource would project them.
-func (l lists) read(ctx context.Context, q watchers.Query) {
+func (l lists) read(ctx context.Context, q watchers.Query) coverage.Read {
 	resource := q.GVR.GroupResource().String()
-	watches := slices.Concat(ofNamespaces, ofServices, ofRoutes)
+	watches := slices.Concat(ofPods, ofServices, ofRoutes, ofSystem, ofPolicies, ofMesh)
 	watch := watches[slices.IndexFunc(watches, func(w scan.Watch) bool { return w.Resource == resource })]
 
 	list := l.once[resource]
 	list.namespaces = list.namespaces.Clone()
 
+	if list.ids == nil {
+		list.ids = sets.New[string]()
+	}
+
 	read := l.Reader.List(ctx, q, watchers.AsRows(watch.As, func(row feed.Row) {
+		if list.ids.Has(row.ID()) { // two selectors can match one pod
+			return
+		}
+		list.ids.Insert(row.ID())
 		list.rows = append(list.rows, row)
 		list.namespaces.Insert(row.GetNamespace())
 	}))
@@ -43,6 +51,16 @@ func (l lists) read(ctx context.Context, q watchers.Query) {
 	}
 
 	l.once[resource] = list
+	return read
+}
+
+func (l lists) Served(resource string) bool {
+	if l.once == nil {
+		return l.Lists.Served(resource)
+	}
+
+	list, asked := l.once[resource]
+	return asked && list.gap.Level != coverage.NotServed
 }
 
 func rowsOf[R feed.Row](l lists, resource string) []R {

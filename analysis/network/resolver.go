@@ -151,8 +151,8 @@ func (c *cluster) meant(p *pod, name string, l lookup) string {
 	var same, near []string
 	for _, s := range c.services {
 		if full := s.Name + "." + s.Namespace; s.Name == parts[0] && s.Namespace == namespace {
-			return "Use " + full + ".svc." + c.corefile().zone + "."
-		} else if s.Name == parts[0] {
+			return either(c.isHidden(s), "Correct the Corefile, which hides the Service's name.", "Use "+full+".svc."+c.corefile().zone+".")
+		} else if s.Name == parts[0] && !c.isHidden(s) {
 			same = append(same, full)
 		} else if s.Namespace == namespace {
 			near = append(near, s.Name)

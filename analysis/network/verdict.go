@@ -13,6 +13,7 @@ import (
 // Problem is a certain reason why requests of a route fail.
 type Problem struct {
 	Cause, Why string
+	Short      string           // for a row, if Why is too long for one
 	Origin     kinds.ObjectName // the Gateway or Service that is broken, if it is not the route
 	Grace      time.Duration    // how long that is normal after a change of the route
 
@@ -106,7 +107,7 @@ func (r *Route) judgeHidden(by *Route) {
 		r.Verdict = finding.Is(finding.Unknown, "hidden")
 		r.Why = "Unless the controller distinguishes the routes by annotation, " + why
 	default:
-		r.fail(finding.Warning, Problem{Cause: "hidden", Why: why})
+		r.fail(finding.Warning, Problem{Cause: "hidden", Short: "shadowed by " + called(by.Object), Why: why})
 	}
 }
 
@@ -146,7 +147,7 @@ func (c *cluster) judgeBackend(r *Route, b Backend) (_ Problem, gap string) {
 	case b.invalid != "":
 		return Problem{Cause: "no backend", Why: why, Grace: applying}, ""
 	case s == nil:
-		return Problem{Cause: "no service", Why: why}, ""
+		return Problem{Cause: "no service", Short: "no Service " + b.Name, Why: why}, ""
 	case s.ExternalName != "":
 		return Problem{Cause: "no service", Why: why, Origin: s.name()}, ""
 	default:

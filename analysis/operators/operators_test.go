@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/analysis/faults"
+	"fathom/analysis/incidents"
 	"fathom/internal/finding"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testorigin"
@@ -85,7 +86,7 @@ func TestOperatorsInFaults(t *testing.T) {
 		o.PutJSON(schema.GroupVersionKind{Group: "unused.io", Version: "v1", Kind: "Eel"}, false)
 		g := run.NewGroup(t.Context(), nil)
 		defer g.Stop()
-		search := faults.Open(g, o.Hub(t), faults.Options{})
+		search := new(incidents.Engine).Open(g, incidents.Cluster{Hub: o.Hub(t)}, incidents.Scope{}, nil)
 		defer search.Close()
 		list := search.Feed(feed.Query{})
 		defer list.Close()
@@ -97,7 +98,7 @@ func TestOperatorsInFaults(t *testing.T) {
 			<-time.After(45 * time.Second)
 			var got []string
 			for all, i := list.Snapshot(), 0; i < all.Len(); i++ {
-				if f := all.Row(i).(*faults.Fault); f.Of == faults.Operator && f.Health == finding.Down {
+				if f := all.Row(i).(*incidents.Entry); f.Of == faults.Operator && f.Health == finding.Down {
 					got = append(got, f.Why)
 				}
 			}

@@ -4,141 +4,161 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
+
+	"fathom/analysis/needs"
+	"fathom/internal/figure"
+	"fathom/watchers/kinds"
 )
-
-var absolutePath = regexp.MustCompile(`(?:^|[\s'"‘(=])(/[\w.@+/-]+)`)
-
-// failedPath returns the last path on the line with a phrase. An earlier one is often the script that reports the error.
-func (in *inquiry) failedPath(phrase string) string {
-	for line := range strings.Lines(in.errorText) {
-		if paths := absolutePath.FindAllStringSubmatch(line, -1); paths != nil && strings.Contains(strings.ToLower(line), phrase) {
-			return paths[len(paths)-1][1]
-		}
-	}
-
-	return ""
-}
-
-// volumeAt returns the volume that holds a path, or nil.
-func (in *inquiry) volumeAt(path string) (*corev1.Volume, corev1.VolumeMount) {
-	var deepest corev1.VolumeMount
-	for _, mount := range in.container.VolumeMounts {
-		holds := strings.HasPrefix(path+"/", strings.TrimSuffix(mount.MountPath, "/")+"/")
-		if holds && len(mount.MountPath) > len(deepest.MountPath) {
-			deepest = mount
-		}
-	}
-
-	volumes := in.Pod.Spec.Volumes
-	if i := slices.IndexFunc(volumes, func(v corev1.Volume) bool { return v.Name == deepest.Name }); i >= 0 {
-		return &volumes[i], deepest
-	}
-
-	return nil, deepest
-}
-
-// fileMode returns the defaultMode of a volume whose files the kubelet writes.
-func fileMode(v *corev1.Volume) (mode int32, ok bool) {
-	const usual = corev1.ConfigMapVolumeSourceDefaultMode
-
-	switch {
-	case v.ConfigMap != nil:
-		return ptr.Deref(v.ConfigMap.DefaultMode, usual), true
-	case v.Secret != nil:
-		return ptr.Deref(v.Secret.DefaultMode, usual), true
-	case v.Projected != nil:
-		return ptr.Deref(v.Projected.DefaultMode, usual), true
-	default:
-		return 0, false
-	}
-}
 
 func (in *inquiry) securityContext() corev1.SecurityContext {
 	return ptr.Deref(in.container.SecurityContext, corev1.SecurityContext{})
 }
 
-func (in *inquiry) readOnlyPath(context.Context) string {
-	path := in.failedPath("read-only file system")
-	if path == "" || strings.HasPrefix(path, "/proc/") || strings.HasPrefix(path, "/sys/") {
-		return ""
-	}
-
-	volume, mount := in.volumeAt(path)
-	if volume == nil {
-		if ptr.Deref(in.securityContext().ReadOnlyRootFilesystem, false) {
-			return "securityContext.readOnlyRootFilesystem is true, and " + path + " is not on a volume: mount an emptyDir there."
-		}
-		return ""
-	}
-
-	if _, generated := fileMode(volume); generated {
-		return fmt.Sprintf("%s is on volume %s; ConfigMap and Secret volumes are always read-only.", path, volume.Name)
-	}
-	if mount.ReadOnly {
-		return fmt.Sprintf("%s is on volume %s, whose volumeMount has readOnly: true.", path, volume.Name)
-	}
-
-	return ""
+func isKernelPath(name string) bool {
+	return strings.HasPrefix(name, "/proc/") || strings.HasPrefix(name, "/sys/")
 }
 
-func (in *inquiry) deniedPath(ctx context.Context) string {
-	path := in.failedPath("permission denied")
-	volume, _ := in.volumeAt(path)
-	if path == "" || volume == nil {
-		return ""
-	}
-
-	mode, generated := fileMode(volume)
-	if generated && mode&0o111 == 0 && in.says("exec: ", "exit code 126") {
-		return fmt.Sprintf("%s is on volume %s, whose defaultMode %04o has no execute bit. Set defaultMode to 0755.", path, volume.Name, mode)
-	}
-
-	ofPod := ptr.Deref(in.Pod.Spec.SecurityContext, corev1.PodSecurityContext{})
-	user := ptr.Deref(cmp.Or(in.securityContext().RunAsUser, ofPod.RunAsUser), 0)
-	if user == 0 {
-		return ""
-	}
-
-	denied := fmt.Sprintf("runAsUser %d has no access to %s on volume %s", user, path, volume.Name)
-	switch source, known := in.unmanagedSource(ctx, volume); {
-	case source != "":
-		return denied + ". fsGroup does not apply to " + source + ": change the directory's owner."
-	case known && ofPod.FSGroup == nil:
-		return denied + ", and securityContext.fsGroup is not set."
-	default:
-		return denied + "."
-	}
-}
-
-// unmanagedSource names a volume's source if the kubelet does not change its ownership.
-func (in *inquiry) unmanagedSource(ctx context.Context, v *corev1.Volume) (source string, known bool) {
-	hostPath, nfs, of := v.HostPath, v.NFS, ""
-
-	if v.PersistentVolumeClaim != nil {
-		var pvc corev1.PersistentVolumeClaim
-		var pv corev1.PersistentVolume
-		if !in.get(ctx, core("persistentvolumeclaims"), in.Pod.Namespace, v.PersistentVolumeClaim.ClaimName, &pvc) ||
-			!in.get(ctx, core("persistentvolumes"), "", pvc.Spec.VolumeName, &pv) {
-			return "", false
-		}
-
-		hostPath = pv.Spec.HostPath
-		nfs = pv.Spec.NFS
-		of = " of PersistentVolume " + pv.Name
-	}
+func (in *inquiry) readOnlyPath(context.Context) Finding {
+	p := in.placeOf(in.err.Path)
+	hasReadOnlyRoot := ptr.Deref(in.securityContext().ReadOnlyRootFilesystem, false)
 
 	switch {
-	case hostPath != nil:
-		return "hostPath " + hostPath.Path + of, true
-	case nfs != nil:
-		return "NFS export " + nfs.Path + of, true
+	case isKernelPath(p.path), p.volume == nil && !hasReadOnlyRoot:
+		return Finding{}
+	case p.path == "":
+		return Finding{Why: "securityContext.readOnlyRootFilesystem is true."}
+	case p.volume == nil:
+		return Finding{
+			Short: "readOnlyRootFilesystem: cannot write " + p.path,
+			Why:   "securityContext.readOnlyRootFilesystem is true, and " + p.path + " is not on a volume.",
+			Next:  "Mount an emptyDir there.",
+		}
+	case len(p.sources) > 0:
+		return Finding{Why: fmt.Sprintf("%s is on volume %s; ConfigMap and Secret volumes are always read-only.", p.path, p.volume.Name)}
+	case p.mount.ReadOnly:
+		return Finding{Why: fmt.Sprintf("%s is on volume %s, whose volumeMount has readOnly: true.", p.path, p.volume.Name)}
+	case p.volume.PersistentVolumeClaim != nil && p.volume.PersistentVolumeClaim.ReadOnly:
+		return Finding{Why: fmt.Sprintf("%s is on volume %s, which has persistentVolumeClaim.readOnly: true.", p.path, p.volume.Name)}
 	default:
-		return "", true
+		return Finding{}
 	}
+}
+
+const tokenDirectory = "/var/run/secrets/kubernetes.io/serviceaccount"
+
+var lacksToken = regexp.MustCompile(`/run/secrets/kubernetes.io/serviceaccount|Service token file does not exist`)
+
+// unmountedToken goes by the path alone, because masking takes what follows "token:" for a credential.
+func (in *inquiry) unmountedToken(ctx context.Context) Finding {
+	if !in.err.IsError || !lacksToken.MatchString(in.err.Line) || in.placeOf(tokenDirectory+"/token").volume != nil {
+		return Finding{}
+	}
+
+	found := Finding{Short: "no ServiceAccount token is mounted", Next: "Set automountServiceAccountToken: true in the pod template."}
+	name := cmp.Or(in.Pod.Spec.ServiceAccountName, "default")
+
+	var account corev1.ServiceAccount
+	switch own := in.Pod.Spec.AutomountServiceAccountToken; {
+	case own != nil && !*own:
+		found.Why = "The pod sets automountServiceAccountToken: false."
+	case own == nil && in.get(ctx, core("serviceaccounts"), in.Pod.Namespace, name, &account) && !ptr.Deref(account.AutomountServiceAccountToken, true):
+		found.Why, found.Culprit = "ServiceAccount "+name+" sets automountServiceAccountToken: false.", in.local("ServiceAccount", name)
+	default:
+		found.Why, found.Next = "No ServiceAccount token is mounted.", ""
+	}
+
+	return found
+}
+
+// missingFile says what the volume has instead, or where else a file of that name is mounted.
+func (in *inquiry) missingFile(ctx context.Context) Finding {
+	p := in.placeOf(in.err.Path)
+	if p.path == "" {
+		return Finding{}
+	}
+
+	var elsewhere string
+	for _, mount := range in.container.VolumeMounts {
+		other := in.placeOf(mount.MountPath)
+		if mount.MountPath != p.mount.MountPath && slices.Contains(in.filesIn(ctx, other), path.Base(p.path)) {
+			elsewhere = "A file of that name is on " + in.describeVolume(other) + ", whose mountPath is " + mount.MountPath + "."
+		}
+	}
+	if p.volume == nil {
+		return Finding{Why: elsewhere}
+	}
+
+	files := in.filesIn(ctx, p)
+	why := p.path + " is on " + in.describeVolume(p)
+
+	switch {
+	case slices.Contains(files, p.within): // such as a script whose interpreter is missing
+		why += ", which has that file."
+	case len(files) > 0:
+		why += ", which has only " + figure.Some(files, 4) + " and hides the image's files in " + p.mount.MountPath + "."
+	default:
+		why += ", which hides the image's files in " + p.mount.MountPath + "."
+	}
+
+	return Finding{Culprit: in.provider(p), Why: sentences(why, elsewhere)}
+}
+
+// filesIn returns nil unless all files of a volume are known. The keys of a Secret are not.
+func (in *inquiry) filesIn(ctx context.Context, p place) (files []string) {
+	if len(p.sources) != 1 || p.volume.Projected != nil {
+		return nil
+	}
+
+	source := p.sources[0]
+	for _, item := range source.items {
+		files = append(files, item.Path)
+	}
+	if files != nil || source.Kind != "ConfigMap" {
+		return files
+	}
+
+	var config corev1.ConfigMap
+	if !in.get(ctx, core("configmaps"), source.Namespace, source.Name, &config) {
+		return nil
+	}
+
+	return slices.Sorted(maps.Keys(needs.DataOf(&config)))
+}
+
+// fullVolume names the volumes that can be full, if the error has no path.
+func (in *inquiry) fullVolume(context.Context) Finding {
+	switch p := in.placeOf(in.err.Path); {
+	case p.volume != nil:
+		claim := in.provider(p)
+		return Finding{Culprit: claim, Failing: []kinds.ObjectName{claim}, Why: p.path + " is on " + in.describeVolume(p) + "."}
+	case strings.HasPrefix(p.path, "/dev/shm/") || strings.Contains(in.err.Line, "shared memory"):
+		if in.placeOf("/dev/shm").volume != nil {
+			return Finding{}
+		}
+		return Finding{Why: "Without a volume, /dev/shm has 64 MiB.", Next: "Mount an emptyDir with medium Memory there."}
+	case p.path != "":
+		node := kinds.ObjectName{Kind: "Node", Name: in.Pod.Spec.NodeName}
+		return Finding{Culprit: node, Failing: []kinds.ObjectName{node}, Why: p.path + " is not on a volume, so it uses the disk of node " + node.Name + "."}
+	}
+
+	var writable []string
+	for _, mount := range in.container.VolumeMounts {
+		if p := in.placeOf(mount.MountPath); p.volume != nil && !mount.ReadOnly && len(p.sources) == 0 {
+			writable = append(writable, in.describeVolume(p))
+			in.uses = append(in.uses, in.provider(p))
+		}
+	}
+	if len(writable) == 0 {
+		return Finding{}
+	}
+
+	return Finding{Why: "The container writes to " + figure.Some(writable, 3) + "."}
 }

@@ -1,10 +1,10 @@
-// Package rootcause finds the field behind a pod's failure, from the whole pod, its log and the objects around it.
-// Each rule needs both an error and a setting that produces this error. A failed read only makes a rule say less.
+// Package rootcause finds the field or the dependency behind a pod's failure, from the whole pod, its log and the objects
+// around it. Each rule needs both an error and a setting that produces this error. A failed read only makes a rule say less.
+// It reads no Secrets.
 package rootcause
 
 import (
 	"context"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -12,100 +12,157 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/analysis/network"
 	"fathom/internal/logline"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
 
-// Failure is a pod with a fault.
+// Failure is a container with a fault.
 type Failure struct {
 	Pod       *corev1.Pod
 	Row       *kinds.PodRow
-	Container string   // the one that fails; may be empty
+	Container string   // may be empty
 	Log       []string // the end of its log, masked
 	Crashed   bool     // the log is that of a run which ended with an error
+	Probe     string   // the output of a probe's command that fails
+	// MayBeVictim means that an unreachable dependency can lead to such a fault.
+	MayBeVictim bool
 }
 
-// Explanation has whole sentences of untrusted text. Both parts may be empty.
+// Finding is what a rule has found. All texts are untrusted.
+type Finding struct {
+	Short string // the fact for a row; empty if the error is that
+	Why   string
+	Next  string // only if it would work
+
+	// Culprit is the other object that has to be changed. It may be a host outside the cluster.
+	Culprit kinds.ObjectName
+	// Failing are the objects whose own fault, if they have one, is the cause.
+	Failing []kinds.ObjectName
+	// NeedsOnset means that no error points to these, so that it holds only if their fault began just before.
+	NeedsOnset bool
+}
+
+// Explanation is the error of a container, and what is behind it. Both may be zero.
 type Explanation struct {
-	Setting string // what to change
-	Error   string // the log line
-}
-
-// String returns both parts.
-func (e Explanation) String() string {
-	if e.Error == "" {
-		return e.Setting
-	}
-
-	return strings.TrimSpace(e.Setting + " Log: " + e.Error)
+	Finding
+	Error logline.Failure
+	// IsLogged means that the error is from the log, and not from the pod's status or a probe.
+	IsLogged bool
+	// Uses are the ConfigMaps, Secrets and Services that can be behind such an error.
+	Uses []kinds.ObjectName
 }
 
 type inquiry struct {
 	Failure
 	reader    watchers.Reader
+	tracer    *network.Tracer
 	container *corev1.Container
-	errorText string // from the log and the status
+	err       logline.Failure
+
+	settings []setting // nil until they are read
+	uses     []kinds.ObjectName
+}
+
+// rule returns the zero finding if it does not apply.
+type rule struct {
+	classes []logline.Class // of the error; nil: any or none
+	find    func(*inquiry, context.Context) Finding
+}
+
+func onError(find func(*inquiry, context.Context) Finding, classes ...logline.Class) rule {
+	return rule{classes, find}
 }
 
 // rules are tried in this order. An outdated pod comes first, because its own spec no longer matters.
-var rules = []func(*inquiry, context.Context) string{
-	(*inquiry).outdatedRevision,
-	(*inquiry).hostPortOfOldPod,
-	(*inquiry).lingeringSidecar,
-	(*inquiry).defaultedMemoryLimit,
-	(*inquiry).missingPermission,
-	(*inquiry).readOnlyPath,
-	(*inquiry).deniedPath,
-	(*inquiry).serviceLink,
-	(*inquiry).hostResolver,
-	(*inquiry).loopbackListener,
+var rules = []rule{
+	{find: (*inquiry).outdatedRevision},
+	{find: (*inquiry).hostPortOfOldPod},
+	{find: (*inquiry).lingeringSidecar},
+	{find: (*inquiry).defaultedMemoryLimit},
+	{find: (*inquiry).serviceLink},
+	{find: (*inquiry).unmountedToken},
+	{find: (*inquiry).loopbackListener},
+	onError((*inquiry).missingPermission, logline.Forbidden),
+	onError((*inquiry).readOnlyPath, logline.ReadOnly),
+	onError((*inquiry).deniedPath, logline.Permission),
+	onError((*inquiry).privilegedPort, logline.Permission),
+	onError((*inquiry).missingFile, logline.NoSuchFile),
+	onError((*inquiry).fullVolume, logline.NoSpace),
+	onError((*inquiry).takenPort, logline.AddressInUse),
+	onError((*inquiry).failedConnection, logline.Lookup, logline.Refused, logline.Timeout, logline.Unavailable),
+	onError((*inquiry).rejectedConnection, logline.TLS, logline.Authentication, logline.Forbidden),
+	{find: (*inquiry).wrongFile},
+	onError((*inquiry).wrongSetting, logline.Configuration, logline.NoSuchFile, ""),
+	onError((*inquiry).unnamedDependency, ""),
 }
 
-const longestError = 200
-
-// Explain returns what the first matching rule says.
-func Explain(ctx context.Context, r watchers.Reader, f Failure) (e Explanation) {
-	in := &inquiry{Failure: f, reader: r, container: kinds.ContainerNamed(&f.Pod.Spec, f.Container)}
-
-	var line string
-	if f.Crashed && len(f.Log) > 0 {
-		line = f.Log[len(f.Log)-1]
-		if cause := logline.FindCause(f.Log); cause >= 0 {
-			line = f.Log[cause]
-			e.Error = shorten(line)
-		}
-	}
-	in.errorText = strings.Join([]string{line, f.Row.Exit, f.Row.Message}, "\n")
+// Explain returns what the first matching rule says. The tracer may be shared by the failures of one scan.
+func Explain(ctx context.Context, r watchers.Reader, tracer *network.Tracer, f Failure) (e Explanation) {
+	in := &inquiry{Failure: f, reader: r, tracer: tracer, container: kinds.ContainerNamed(&f.Pod.Spec, f.Container)}
+	in.err, e.IsLogged = in.findError()
 
 	for _, rule := range rules {
-		if e.Setting = rule(in, ctx); e.Setting != "" {
-			e.Error = shorten(line)
+		if rule.classes != nil && !slices.Contains(rule.classes, in.err.Class) {
+			continue
+		}
+		if e.Finding = rule.find(in, ctx); e.Why != "" {
 			break
 		}
+	}
+
+	e.Error, e.Uses = in.err, in.uses
+	if in.err.IsError && e.Culprit.Name == "" {
+		e.Uses = append(e.Uses, in.configuration()...)
 	}
 
 	return e
 }
 
-func shorten(line string) string {
-	runes := []rune(strings.TrimSpace(line))
-	if len(runes) > longestError {
-		return string(runes[:longestError]) + "..."
+// findError prefers the log to the termination message, the runtime's error and a probe's output.
+func (in *inquiry) findError() (_ logline.Failure, isLogged bool) {
+	logged := logline.FindFailure(in.Log)
+	if !in.Crashed && !in.isWaiting() && !in.isCurrent(logged) {
+		logged = logline.Failure{}
+	}
+	if logged.IsError {
+		return logged, true
 	}
 
-	return string(runes)
+	reports := []string{in.Probe}
+	if in.Crashed || !in.MayBeVictim && in.Row.Class == kinds.PodFailing && !strings.Contains(in.Row.Status, "Image") {
+		reports = append(reports, in.Row.Exit, in.Row.Message)
+	}
+	for _, report := range reports {
+		if reported := logline.FindFailure(strings.Split(report, "\n")); reported.Class != "" {
+			return reported, false
+		}
+	}
+
+	return logged, true
 }
 
-func (in *inquiry) says(phrases ...string) bool {
-	text := strings.ToLower(in.errorText)
+// isWaiting reports whether the container is an init container that does not end.
+func (in *inquiry) isWaiting() bool { return in.Row.Initializing && in.container.RestartPolicy == nil }
 
-	return slices.ContainsFunc(phrases, func(phrase string) bool { return strings.Contains(text, phrase) })
+// isCurrent tells the error of a program that is stuck from one that it has got over. A program that was killed for its
+// memory has neither.
+func (in *inquiry) isCurrent(failure logline.Failure) bool {
+	const lastLines = 6
+
+	return in.MayBeVictim && failure.IsError && slices.ContainsFunc(in.lastMessages(lastLines), func(line string) bool {
+		return strings.TrimSpace(line) == failure.Line
+	})
 }
 
-// find returns the groups of a pattern in the error, or nil.
-func (in *inquiry) find(pattern *regexp.Regexp) []string {
-	return pattern.FindStringSubmatch(in.errorText)
+func (in *inquiry) lastMessages(n int) []string {
+	messages := slices.DeleteFunc(slices.Clone(in.Log), logline.IsContinuation)
+	return messages[max(0, len(messages)-n):]
+}
+
+func (in *inquiry) wasOOMKilled() bool {
+	return strings.Contains(in.Row.Exit, "OOMKilled") || strings.HasSuffix(in.Row.Status, "OOMKilled")
 }
 
 // get reports whether it has read an object.
@@ -117,4 +174,14 @@ func (in *inquiry) get(ctx context.Context, gvr schema.GroupVersionResource, nam
 
 func core(resource string) schema.GroupVersionResource {
 	return corev1.SchemeGroupVersion.WithResource(resource)
+}
+
+// local names a core object in the pod's namespace.
+func (in *inquiry) local(kind, name string) kinds.ObjectName {
+	return kinds.ObjectName{Kind: kind, Namespace: in.Pod.Namespace, Name: name}
+}
+
+// sentences joins those that are not empty.
+func sentences(all ...string) string {
+	return strings.Join(slices.DeleteFunc(all, func(s string) bool { return s == "" }), " ")
 }

@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
+	"fathom/analysis/network"
 	"fathom/internal/testutil/testorigin"
 	"fathom/watchers/kinds"
 )
@@ -31,7 +32,7 @@ func TestExplain(t *testing.T) {
 		pod := &corev1.Pod{Spec: c.Spec}
 		failure := Failure{Pod: pod, Row: kinds.NewProjector().Pod(pod), Container: "app", Log: strings.Split(c.Log, "\n"), Crashed: true}
 
-		if got := Explain(t.Context(), hub, failure).Setting; got != c.Want {
+		if got := Explain(t.Context(), hub, network.NewTracer(hub), failure).Why; got != c.Want {
 			t.Errorf("%s: got %q, want %q", c.Name, got, c.Want)
 		}
 	}

@@ -18,38 +18,55 @@ import (
 )
 
 // outdatedRevision finds the pod that a StatefulSet waits for, although its template has been corrected.
-func (in *inquiry) outdatedRevision(ctx context.Context) string {
+func (in *inquiry) outdatedRevision(ctx context.Context) Finding {
 	var set appsv1.StatefulSet
 	if owner := in.Row.Owner; owner.Kind != "StatefulSet" || in.Row.Class == kinds.PodRunning ||
 		!in.get(ctx, kinds.StatefulSets(), in.Pod.Namespace, owner.Name, &set) {
-		return ""
+		return Finding{}
 	}
 
 	revision, wanted := in.Pod.Labels[appsv1.StatefulSetRevisionLabel], set.Status.UpdateRevision
 	if revision == "" || wanted == "" || revision == wanted || set.Spec.PodManagementPolicy == appsv1.ParallelPodManagement {
-		return ""
+		return Finding{}
 	}
 
 	strategy := set.Spec.UpdateStrategy
 	if strategy.Type == appsv1.OnDeleteStatefulSetStrategyType || strategy.RollingUpdate != nil && ptr.Deref(strategy.RollingUpdate.Partition, 0) > 0 {
-		return "" // old pods are kept on purpose
+		return Finding{} // old pods are kept on purpose
 	}
 
-	return fmt.Sprintf("Pod %s is still on revision %s, not %s. A StatefulSet does not replace an unready pod, so delete the pod.",
-		in.Pod.Name, revision, wanted)
+	// A deleted pod comes back on the update revision, so that helps only if no pod fails on it.
+	query := watchers.Query{GVR: kinds.Pods(), Namespace: in.Pod.Namespace, Labels: appsv1.StatefulSetRevisionLabel + "=" + wanted, FirstPage: true}
+	updated, read := watchers.ListRows[*kinds.PodRow](ctx, in.reader, query)
+	fails := func(p *kinds.PodRow) bool { return p.ClassAt(in.reader.Now()) != kinds.PodRunning }
+
+	if read.Err != nil || slices.ContainsFunc(updated, fails) {
+		return Finding{}
+	}
+
+	return Finding{
+		Short: "pod " + in.Pod.Name + " is stuck on an old revision",
+		Why:   fmt.Sprintf("Pod %s is still on revision %s, not %s.", in.Pod.Name, revision, wanted),
+		Next:  "A StatefulSet does not replace an unready pod, so delete the pod.",
+	}
 }
 
 // hostPortOfOldPod finds a rolling update that waits for itself.
-func (in *inquiry) hostPortOfOldPod(ctx context.Context) string {
+func (in *inquiry) hostPortOfOldPod(ctx context.Context) Finding {
 	var deployment appsv1.Deployment
 	if owner := in.Row.Workload; owner.Kind != "Deployment" || !strings.Contains(in.Row.Unscheduled, "free ports") ||
 		!in.get(ctx, kinds.Deployments(), in.Pod.Namespace, owner.Name, &deployment) || deployment.Spec.Strategy.RollingUpdate == nil {
-		return ""
+		return Finding{}
 	}
 
 	replicas := int(ptr.Deref(deployment.Spec.Replicas, 1))
 	if unavailable, err := intstr.GetScaledValueFromIntOrPercent(deployment.Spec.Strategy.RollingUpdate.MaxUnavailable, replicas, false); err != nil || unavailable > 0 {
-		return ""
+		return Finding{}
+	}
+
+	// Without a surge, the controller takes an old pod down all the same (ResolveFenceposts).
+	if surge, err := intstr.GetScaledValueFromIntOrPercent(deployment.Spec.Strategy.RollingUpdate.MaxSurge, replicas, true); err == nil && surge == 0 {
+		return Finding{}
 	}
 
 	var holder string
@@ -64,10 +81,14 @@ func (in *inquiry) hostPortOfOldPod(ctx context.Context) string {
 		}
 	}))
 	if holder == "" {
-		return ""
+		return Finding{}
 	}
 
-	return "The old pod " + holder + " is still using the port, and maxUnavailable evaluates to 0. Set maxUnavailable to 1, or use strategy Recreate."
+	return Finding{
+		Short: "hostPort held by its own old pod",
+		Why:   "The old pod " + holder + " is still using the port, and maxUnavailable evaluates to 0.",
+		Next:  "Set maxUnavailable to 1, or use strategy Recreate.",
+	}
 }
 
 func hostPorts(pod *corev1.Pod) sets.Set[int32] {
@@ -81,7 +102,7 @@ func hostPorts(pod *corev1.Pod) sets.Set[int32] {
 	return ports.Delete(0)
 }
 
-func (in *inquiry) lingeringSidecar(context.Context) string {
+func (in *inquiry) lingeringSidecar(context.Context) Finding {
 	var completed, running []string
 	for _, cs := range in.Pod.Status.ContainerStatuses {
 		if exited := cs.State.Terminated; exited != nil && exited.ExitCode == 0 {
@@ -92,33 +113,32 @@ func (in *inquiry) lingeringSidecar(context.Context) string {
 	}
 
 	if in.Row.Owner.Kind != "Job" || completed == nil || running == nil {
-		return ""
+		return Finding{}
 	}
 
-	return fmt.Sprintf("Completed: %s. Still running: %s.", strings.Join(completed, ", "), strings.Join(running, ", "))
+	return Finding{Why: fmt.Sprintf("Completed: %s. Still running: %s.", strings.Join(completed, ", "), strings.Join(running, ", "))}
 }
 
 // defaultedMemoryLimit finds a limit that is in no manifest. The admission plugin records what it has set.
-func (in *inquiry) defaultedMemoryLimit(ctx context.Context) string {
+func (in *inquiry) defaultedMemoryLimit(ctx context.Context) Finding {
 	isDefaulted := func(part string) bool {
 		resources, container, _ := strings.Cut(part, " limit for ")
 		return strings.Contains(resources, "memory") && strings.HasSuffix(container, "container "+in.Container)
 	}
 
-	killed := in.says("oomkilled") || strings.HasSuffix(in.Row.Status, "OOMKilled")
-	if !killed || !slices.ContainsFunc(strings.Split(in.Pod.Annotations["kubernetes.io/limit-ranger"], "; "), isDefaulted) {
-		return ""
+	if !in.wasOOMKilled() || !slices.ContainsFunc(strings.Split(in.Pod.Annotations["kubernetes.io/limit-ranger"], "; "), isDefaulted) {
+		return Finding{}
 	}
 
-	source := "a LimitRange"
+	source, culprit := "a LimitRange", kinds.ObjectName{}
 	query := watchers.Query{GVR: core("limitranges"), Namespace: in.Pod.Namespace}
 	in.reader.List(ctx, query, watchers.AsTyped("LimitRange", nil, func(o watchers.Object) {
 		for _, limit := range o.(*corev1.LimitRange).Spec.Limits {
 			if limit.Default.Memory().Equal(*in.container.Resources.Limits.Memory()) {
-				source = "LimitRange " + o.GetName()
+				source, culprit = "LimitRange "+o.GetName(), in.local("LimitRange", o.GetName())
 			}
 		}
 	}))
 
-	return "The container's memory limit is the default set by " + source + "."
+	return Finding{Culprit: culprit, Why: "The container's memory limit is the default set by " + source + "."}
 }

@@ -36,25 +36,40 @@ var (
 	namedTaint     = regexp.MustCompile(`taint \{([^:]+): ([^}]*)\}`)
 )
 
+// Explanation says why no node fits. Short has only the reason of the nodes that came closest.
+type Explanation struct{ Short, Sentence string }
+
 // Explain adds to the message of FailedScheduling the fields and values that it leaves out. The scheduler's counts
 // stay, because only it knows all plugins. nodes are all nodes, or none if they are unknown. The result is untrusted.
-func Explain(pod *corev1.Pod, message string, nodes []Candidate) string {
+func Explain(pod *corev1.Pod, message string, nodes []Candidate) Explanation {
 	head, reasons, ok := splitMessage(message)
 	if !ok {
-		return "FailedScheduling: " + strings.TrimRight(message, ". ") + "."
+		return Explanation{message, "FailedScheduling: " + strings.TrimRight(message, ". ") + "."}
 	}
 
 	e := newExplainer(pod, nodes)
 	if len(nodes) > 0 && len(e.selected) == 0 && strings.Contains(reasons, "node(s)") { // taints do not matter then
-		return "No node matches " + e.describeSelection() + "."
+		return Explanation{"no node matches " + e.describeSelection(), "No node matches " + e.describeSelection() + "."}
 	}
 
 	var parts []string
+	var short string
 	for _, r := range parseRejections(reasons) {
+		if short == "" {
+			short = e.summarize(r)
+		}
 		parts = append(parts, fmt.Sprintf("%d %s", r.nodes, e.describe(r.reason)))
 	}
 
-	return fmt.Sprintf("%s nodes are available: %s.", head, cmp.Or(strings.Join(parts, ", "), reasons))
+	return Explanation{cmp.Or(short, reasons), fmt.Sprintf("%s nodes are available: %s.", head, cmp.Or(strings.Join(parts, ", "), reasons))}
+}
+
+func (e *explainer) summarize(r rejection) string {
+	if name, isShortage := strings.CutPrefix(r.reason, "Insufficient "); isShortage {
+		return name + ": " + cmp.Or(e.describeShortage(corev1.ResourceName(name)), "insufficient")
+	}
+
+	return figure.Plural(r.nodes, "node") + " " + e.describe(r.reason)
 }
 
 // HasSeveralReasons reports whether the message of FailedScheduling has more than one reason.

@@ -122,7 +122,11 @@ func (f *dependencyFinder) addWithDependencies(ctx context.Context, name kinds.O
 	f.addReferences(ctx, object)
 
 	if spec := refs.PodSpec(object); spec != nil {
-		f.found.Insert(needs.CalledServices(ctx, f.reader, name.Namespace, spec)...)
+		for _, call := range needs.Calls(ctx, f.reader, name.Namespace, spec) {
+			if call.Service.Name != "" {
+				f.found.Insert(call.Service)
+			}
+		}
 		f.addNodes(ctx, name)
 		f.addSelectors(ctx, name.Namespace, podLabelsOf(object))
 		f.addPolicies(ctx, name)

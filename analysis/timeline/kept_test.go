@@ -29,8 +29,8 @@ func TestOneChangeInSeveralSourcesIsOneSuspect(t *testing.T) {
 	store, excerpt := versions.NewStore(versions.Limits{}), NewExcerpt(time.Time{})
 	change := watchedChange(7, "1 fast", "1 slow")
 
-	if label := newRecorder().keptEntries(store, watchedChange(6, "1 fast", "2 fast")); phraseOf(label[0]) != "" {
-		t.Errorf("a label is a suspect: %s", phraseOf(label[0]))
+	if label := newRecorder().keptEntries(store, watchedChange(6, "1 fast", "2 fast")); phraseOf(label[0], kinds.ObjectName{}) != "" {
+		t.Errorf("a label is a suspect: %s", phraseOf(label[0], kinds.ObjectName{}))
 	}
 
 	encrypted := stored.Change{Namespace: "shop", Name: "settings", Revision: 7, At: noon.Add(-2 * time.Second)}
@@ -50,7 +50,7 @@ func TestOneChangeInSeveralSourcesIsOneSuspect(t *testing.T) {
 
 	for limit, rest := range map[int]string{1: "after 1 earlier change.", 8: "2m after ConfigMap other was changed."} {
 		want := "The problem began 60s after ConfigMap settings was changed (key mode changed); " + rest
-		if got := DescribeSuspects([]*Entry{entries[1], entries[0]}, noon.Add(time.Minute), limit); got != want {
+		if got := DescribeSuspects([]*Entry{entries[1], entries[0]}, kinds.ObjectName{}, noon.Add(time.Minute), limit); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

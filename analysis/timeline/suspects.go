@@ -25,9 +25,11 @@ type Failure struct {
 	Object   *unstructured.Unstructured
 	Events   []*kinds.EventRow // about the object, newest first
 	Node     string            // of the pod that fails; may be empty
+	// Dependencies are the objects that the failure has been traced to. Only their metadata is read, and a workload's revisions.
+	Dependencies []kinds.ObjectName
 }
 
-// Suspects returns the changes in the hour before a failure that may have led to it, newest first. It reads no Secrets,
+// Suspects returns the changes in the hour before a failure that may have led to it, newest first. It reads no Secret data,
 // because the audit log would show that for everything that the user moves past. What it cannot read, it leaves out.
 func Suspects(ctx context.Context, reader watchers.Reader, source *stored.Chooser, failure Failure) []*Entry {
 	object := objectOf(failure.Resource, failure.Object)
@@ -39,9 +41,12 @@ func Suspects(ctx context.Context, reader watchers.Reader, source *stored.Choose
 	_ = excerpt.AddRollouts(ctx, reader, failure.Resource, failure.Object, failure.Events)
 	excerpt.addConfigMaps(ctx, reader, object.Namespace, configuration)
 	excerpt.addNode(ctx, reader, failure.Node)
+	for _, name := range failure.Dependencies {
+		excerpt.addDependency(ctx, reader, name)
+	}
 
 	if stores := source.Kept(); len(stores) > 0 {
-		excerpt.AddKept(ctx, stores, append(configuration, object.ObjectName)...)
+		excerpt.AddKept(ctx, stores, append(slices.Concat(configuration, failure.Dependencies), object.ObjectName)...)
 	} else if len(configuration) > 0 { // a file, whose history is used only if it is loaded
 		excerpt.addFromHistory(ctx, source.LoadedHistory(), helm.ConfigMaps, configuration)
 		excerpt.addFromHistory(ctx, source.LoadedHistory(), helm.Secrets, configuration)
@@ -49,7 +54,10 @@ func Suspects(ctx context.Context, reader watchers.Reader, source *stored.Choose
 
 	suspects := slices.DeleteFunc(excerpt.Entries(), func(entry *Entry) bool {
 		cameWithIt := entry.Type == Creation && !entry.At.After(created.Add(faultSlack))
-		return cameWithIt || !entry.At.Before(failure.Since.Add(faultSlack)) || phraseOf(entry) == ""
+		if slices.Contains(failure.Dependencies, entry.Object.ObjectName) {
+			cameWithIt = !entry.At.After(created.Add(faultSlack))
+		}
+		return cameWithIt || !entry.At.Before(failure.Since.Add(faultSlack)) || phraseOf(entry, object.ObjectName) == ""
 	})
 
 	slices.Reverse(suspects)
@@ -88,6 +96,32 @@ func (x *Excerpt) addConfigMaps(ctx context.Context, reader watchers.Reader, nam
 	}))
 }
 
+func (x *Excerpt) addDependency(ctx context.Context, reader watchers.Reader, name kinds.ObjectName) {
+	resource, ok := watchers.ResourceNamed(ctx, reader, name)
+	if !ok || resource.GVR == kinds.Nodes() || resource.GVR == kinds.Pods() {
+		return
+	}
+
+	if isWorkload(name) {
+		if workload := reader.Get(ctx, resource.GVR, name.Namespace, name.Name).Object; workload != nil {
+			query := watchers.Query{GVR: kinds.Events(), Namespace: name.Namespace, Fields: "involvedObject.kind=" + name.Kind + ",involvedObject.name=" + name.Name}
+			events, _ := watchers.ListRows[*kinds.EventRow](ctx, reader, query)
+			slices.SortFunc(events, func(a, b *kinds.EventRow) int { return b.Last.Compare(a.Last) })
+
+			x.add(creationEntry(objectOf(resource, workload), workload.GetCreationTimestamp().Time))
+			_ = x.AddRollouts(ctx, reader, resource, workload, events)
+		}
+		return
+	}
+
+	query := watchers.Query{GVR: resource.GVR, Namespace: name.Namespace, Fields: "metadata.name=" + name.Name}
+	reader.List(ctx, query, watchers.AsMetadata(func(meta *unstructured.Unstructured) {
+		if meta.GetName() == name.Name {
+			x.AddMetadata(resource, meta)
+		}
+	}))
+}
+
 func (x *Excerpt) addNode(ctx context.Context, reader watchers.Reader, name string) {
 	if name == "" {
 		return
@@ -113,9 +147,14 @@ func (x *Excerpt) addNode(ctx context.Context, reader watchers.Reader, name stri
 }
 
 // phraseOf describes a change in words that follow "after", or returns "" if it is no suspect.
-func phraseOf(entry *Entry) string {
+func phraseOf(entry *Entry, failing kinds.ObjectName) string {
 	object := entry.Object.Kind + " " + entry.Object.Name
 	what := figure.Some(strings.Split(entry.What(), ", "), 2)
+
+	isOwn, whose := entry.Object.ObjectName == failing, ""
+	if !isOwn {
+		whose = " of " + object
+	}
 
 	switch template := entry.Template; {
 	case isUnlikelyCause(entry):
@@ -126,30 +165,30 @@ func phraseOf(entry *Entry) string {
 		}
 		return "node " + entry.Object.Name + " " + what
 	case entry.Type == Scaling:
-		return "scaling: " + what
+		return "scaling" + whose + ": " + what
 	case entry.Type == Rollout && entry.Estimated && template != nil && template.Undated:
 		return ""
 	case entry.Type == Rollout && template != nil && template.Rollback:
-		return "a rollback: " + what
+		return "a rollback" + whose + ": " + what
 	case entry.Type == Rollout:
-		return "a new revision: " + what
-	case !isConfiguration(entry.Object.Kind):
+		return "a new revision" + whose + ": " + what
+	case isOwn, entry.Object.GVR == kinds.Nodes(), isWorkload(entry.Object.ObjectName) && entry.Type != Deletion:
 		return ""
 	case entry.Type == Creation:
 		return object + " was created"
 	case entry.Type == Deletion:
 		return object + " was deleted"
-	case entry.ofData && entry.Before != nil:
-		return object + " was changed (" + what + ")"
-	case entry.ofData:
-		return object + " was changed"
-	default:
+	case entry.Type != Update, isConfiguration(entry.Object.Kind) && !entry.ofData:
 		return ""
+	case entry.Before != nil:
+		return object + " was changed (" + what + ")"
+	default:
+		return object + " was changed"
 	}
 }
 
 // DescribeSuspects names up to limit of the changes that [Suspects] has returned, and counts the rest.
-func DescribeSuspects(suspects []*Entry, since time.Time, limit int) string {
+func DescribeSuspects(suspects []*Entry, failing kinds.ObjectName, since time.Time, limit int) string {
 	if len(suspects) == 0 {
 		return ""
 	}
@@ -160,7 +199,7 @@ func DescribeSuspects(suspects []*Entry, since time.Time, limit int) string {
 		if ago := since.Sub(entry.At); ago >= 5*time.Second {
 			delay = figure.Age(ago)
 		}
-		parts = append(parts, delay+" after "+phraseOf(entry))
+		parts = append(parts, delay+" after "+phraseOf(entry, failing))
 	}
 
 	if rest := len(suspects) - limit; rest > 0 {

@@ -12,6 +12,7 @@ import (
 	storagev1 "k8s.io/api/storage/v1"
 
 	"fathom/analysis/faults"
+	"fathom/analysis/incidents"
 	"fathom/cluster"
 	"fathom/internal/finding"
 	"fathom/internal/run"
@@ -100,7 +101,7 @@ func TestAVolumeOnAnotherNodeExplainsItsPod(t *testing.T) {
 			`{apiVersion: storage.k8s.io/v1, kind: VolumeAttachment, metadata: {name: at}, spec: {attacher: ebs, nodeName: b, source: {persistentVolumeName: pv}}, status: {attached: true}}`).Hub(t)
 		g := run.NewGroup(t.Context(), nil)
 		defer g.Stop()
-		search := faults.Open(g, h, faults.Options{Namespace: "x"})
+		search := new(incidents.Engine).Open(g, incidents.Cluster{Hub: h}, incidents.Scope{Namespace: "x"}, nil)
 		defer search.Close()
 		list := search.Feed(feed.Query{})
 		defer list.Close()
@@ -108,7 +109,7 @@ func TestAVolumeOnAnotherNodeExplainsItsPod(t *testing.T) {
 		if n := list.Snapshot().Len(); n != 1 {
 			t.Fatalf("%d faults, want 1", n)
 		}
-		f := list.Snapshot().Row(0).(*faults.Fault)
+		f := list.Snapshot().Row(0).(*incidents.Entry)
 		if preview, _ := faults.Once(t.Context(), h, f.Of, f.Row, nil, time.Now()); f.Name != "db" || f.Why != want || preview.Why != want {
 			t.Errorf("%s: %s\nits preview: %s\nwant %s", f.Name, f.Why, preview.Why, want)
 		}
@@ -204,14 +205,14 @@ func TestHowFull(t *testing.T) {
 			}
 			g := run.NewGroup(t.Context(), nil)
 			defer g.Stop()
-			search := faults.Open(g, o.Hub(t), faults.Options{Namespace: "x", Kubelets: &faults.Kubelets{API: stats{said: c.said}}})
+			search := new(incidents.Engine).Open(g, incidents.Cluster{Hub: o.Hub(t)}, incidents.Scope{Namespace: "x"}, &faults.Request{Kubelets: &faults.Kubelets{API: stats{said: c.said}}})
 			defer search.Close()
 			list := search.Feed(feed.Query{})
 			defer list.Close()
 			<-time.After(30 * time.Second)
 			var found []finding.Verdict
 			for all, i := list.Snapshot(), 0; i < all.Len(); i++ {
-				if f := all.Row(i).(*faults.Fault); f.Of == Claims {
+				if f := all.Row(i).(*incidents.Entry); f.Of == Claims {
 					found = append(found, f.Verdict)
 				}
 			}

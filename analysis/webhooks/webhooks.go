@@ -20,6 +20,7 @@ import (
 
 // Hook is a webhook that fails closed, and is served by a Service.
 type Hook struct {
+	Name    string // empty for a conversion
 	Field   string // where its object declares it: "webhooks[check.example.com]"
 	Service types.NamespacedName
 	Port    int32
@@ -55,6 +56,7 @@ func admissionHooks(o *unstructured.Unstructured) (hooks []Hook) {
 
 		hook := hookAt(w.ClientConfig.Service)
 		hook.Field = "webhooks[" + w.Name + "]"
+		hook.Name = w.Name
 		hook.Rules = w.Rules
 		hook.title = "Webhook " + w.Name + " (failurePolicy Fail)"
 		hook.effect = describeRejected(w.Rules)

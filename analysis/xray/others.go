@@ -12,7 +12,6 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/analysis/faults"
-	"fathom/analysis/needs"
 	"fathom/analysis/refs"
 	"fathom/cluster"
 	"fathom/internal/coverage"
@@ -58,7 +57,7 @@ var config = []string{"ConfigMap", "Secret", "PersistentVolumeClaim", "ServiceAc
 func isConfig(x id) bool { return x.Group == "" && slices.Contains(config, x.Kind) }
 
 func newOthers(h *watchers.Hub, of Of) *others {
-	o := &others{asked: of.GVR.GroupResource(), faults: faults.NewFinder(h, of.Namespace, false)}
+	o := &others{asked: of.GVR.GroupResource(), faults: faults.NewFinder(h, of.Namespace)}
 	o.faults.KeepAll = true
 	o.Hub, o.Namespace, o.Scan = h, of.Namespace, o.look
 	o.Order = scan.Order{First: first, Last: []string{"services", "pods"}, Never: never} // these wait for the list of pods
@@ -87,29 +86,27 @@ func (o *others) look(ctx context.Context, res cluster.Resource) (k kind, err er
 	of, selections := kinds.Discovered(res), []string{o.Namespace}
 	switch of.GVR {
 	case kinds.Services():
-		k.judged, err = o.faults.Services(ctx)
+		k.judged, err = o.faults.ScanKind(ctx, of)
 		return k, err
 	case kinds.Pods():
 		selections = o.withOwnUses(ctx)
 	}
 
-	var templates needs.Templates
-	k.judged, err = o.faults.Objects(ctx, of, func(judge func(*unstructured.Unstructured)) (err error) {
+	isJudged := faults.Judged(of)
+	k.judged, err = o.faults.JudgeObjects(ctx, of, func(judge func(watchers.Object)) (err error) {
 		for _, selection := range selections {
 			err = errors.Join(err, o.each(ctx, of, selection, func(obj watchers.Object) {
-				templates.Add(obj)
 				x := o.take(of, obj)
 				if x.object != nil || len(x.uses) > 0 {
 					k.objects = append(k.objects, x)
 				}
-				if u, ok := obj.(*unstructured.Unstructured); ok && (x.object != nil || of.GVR == kinds.CronJobs()) {
-					judge(u)
+				if x.object != nil || isJudged {
+					judge(obj)
 				}
 			}))
 		}
 		return err
 	})
-	o.faults.CheckTemplates(ctx, of, templates, &k.judged)
 
 	return k, err
 }

@@ -46,6 +46,7 @@ var (
 		`^(Caused by:|Exception in thread |Description:$)`, // Java, and Spring Boot's failure analysis
 		`^[\w.$]*(Error|Exception)( \[\w+\])?(:|$)`,        // Python, Node.js and Java
 		`\.rb:\d+:in .*\([A-Z][\w:]+\)$`,
+		`^  \[cause\]: `,
 		`^thread .* panicked at `,
 		`\[emerg\]`,
 	)
@@ -59,8 +60,13 @@ var (
 	pythonFrame = regexp.MustCompile(`^\s*File ".*", line \d+`)
 )
 
+// nestedError is how Node.js begins what Java calls "Caused by".
+const nestedError = "  [cause]: "
+
 // IsContinuation reports whether a line belongs to a message above it, as the frames of a stack trace do.
-func IsContinuation(line string) bool { return continuation.MatchString(line) }
+func IsContinuation(line string) bool {
+	return continuation.MatchString(line) && !strings.HasPrefix(line, nestedError)
+}
 
 // FindCause returns the index of the line that best explains why a program exited, or -1. lines are the end of its log.
 func FindCause(lines []string) int {
@@ -87,12 +93,17 @@ func FindCause(lines []string) int {
 	return cause
 }
 
+func levelOfRecord(line string) Level {
+	if record, ok := Parse(line); ok {
+		return record.Level
+	}
+
+	return LevelOf(line)
+}
+
 // weigh trusts a line's level more than its words.
 func weigh(line string) evidence {
-	level := LevelOf(line)
-	if record, ok := Parse(line); ok {
-		level = record.Level
-	}
+	level := levelOfRecord(line)
 
 	switch {
 	case level == Fatal, lostLeadership.MatchString(line):

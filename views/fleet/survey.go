@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/incidents"
 	"fathom/theme"
 	"fathom/views"
 	"fathom/views/kube"
@@ -144,7 +144,7 @@ func (s *survey) open() {
 	}
 
 	env := s.row.member.Env
-	search := faults.Open(env.Group, env.Hub, faults.Options{})
+	search := kube.WatchIncidents(env, "")
 	s.faults = search.Feed(kube.WorstFaultFirst())
 	s.nodes = env.Hub.Open(watchers.Key{GVR: kinds.Nodes()}, feed.Query{})
 
@@ -219,7 +219,7 @@ func (s *survey) findWorstFault() {
 	s.row.search, s.row.faults, s.row.worst = found.State, found.Len(), ""
 
 	if found.Len() > 0 {
-		fault := found.Row(0).(*faults.Fault)
+		fault := found.Row(0).(*incidents.Entry)
 		object := strings.TrimPrefix(fault.Namespace+"/"+fault.Name, "/")
 
 		s.row.worst = fmt.Sprintf("%s: %s %s", fault.Cause, fault.Of.Kind, object)

@@ -8,6 +8,7 @@ import (
 
 	"fathom/analysis/faults"
 	"fathom/analysis/helm"
+	"fathom/analysis/incidents"
 	"fathom/analysis/kubelet"
 	"fathom/keymap"
 	"fathom/theme"
@@ -19,27 +20,33 @@ import (
 	"fathom/watchers/kinds"
 )
 
-// CauseColumn has the cause of a fault, in the colour of its verdict. Of equally bad faults, those sort first that affect most: nodes, then
-// what serves, then single pods and jobs.
+// Diagnosed returns what the diagnosis of a cluster reads.
+func Diagnosed(env *views.Env) incidents.Cluster {
+	return incidents.Cluster{Hub: env.Hub, Source: env.Source}
+}
+
+// WatchIncidents is for a view in which nobody has asked to read logs or Secrets, or to call kubelets.
+func WatchIncidents(env *views.Env, namespace string) *incidents.View {
+	return env.Incidents.Open(env.Group, Diagnosed(env), incidents.Scope{Namespace: namespace}, nil)
+}
+
+// CauseColumn has the cause of a fault, in the colour of its verdict. It sorts by incident, the most urgent first.
 func CauseColumn() list.Column {
-	c := list.Styled("CAUSE", "cause", func(f *faults.Fault) (string, theme.Style) { return f.Cause, views.VerdictStyle(f.Verdict) })
-	byLevel := c.SortKey
-	c.SortKey = func(r feed.Row) feed.SortKey {
-		key := byLevel(r)
-		key.Number *= 3
-		switch r.(*faults.Fault).Row.(type) {
-		case *kinds.NodeRow:
-			key.Number--
-		case *kinds.PodRow, *kinds.JobRow:
-			key.Number++
-		}
-		return key
-	}
+	c := list.Styled("CAUSE", "cause", func(e *incidents.Entry) (string, theme.Style) { return e.Cause, views.VerdictStyle(e.Verdict) })
+	c.SortKey = list.Of(func(e *incidents.Entry) feed.SortKey { return e.Order })
 	return c.WithWidth(15).WithMax(24).WithPriority(0).Rules()
 }
 
 // WorstFaultFirst is the order in which :faults opens.
 func WorstFaultFirst() feed.Query { return feed.Query{Key: CauseColumn().SortKey, Sort: "cause"} }
+
+// WorstIncidentFirst leaves out the victims.
+func WorstIncidentFirst() feed.Query {
+	query := WorstFaultFirst()
+	query.Match = list.Of(func(e *incidents.Entry) bool { return e.Depth == 0 })
+
+	return query
+}
 
 // KubeletProxy returns where the answers of kubelets come from, or nil. For a saved state, that is never a server.
 func KubeletProxy(env *views.Env) kubelet.Proxy {

@@ -26,6 +26,12 @@ type Search interface {
 	Close()
 }
 
+// rereader is a search that reads some kinds only now and then.
+type rereader interface {
+	Reread(schema.GroupResource)
+	Afresh()
+}
+
 // List completes the declaration of the list, and creates its pane.
 func (p *Found) List(env *views.Env, r pane.Ref, l list.Spec) (err error) {
 	l.Rows = func(q feed.Query) *feed.Feed { return p.Search.Feed(q) }
@@ -74,7 +80,7 @@ func (p *Found) Close() {
 // Acted implements Acted. Kinds that nobody watches are read again soon when something has changed.
 func (p *Found) Acted(outs []actions.Outcome) tea.Cmd {
 	for _, o := range outs {
-		if s, ok := p.Search.(*scan.Asked); ok {
+		if s, ok := p.Search.(rereader); ok {
 			s.Reread(schema.GroupResource{Group: o.Target.Group, Resource: o.Target.Resource})
 		}
 	}
@@ -83,7 +89,7 @@ func (p *Found) Acted(outs []actions.Outcome) tea.Cmd {
 
 // Refresh implements Refresher.
 func (p *Found) Refresh() tea.Cmd {
-	if s, ok := p.Search.(*scan.Asked); ok {
+	if s, ok := p.Search.(rereader); ok {
 		s.Afresh()
 	}
 	return p.Pane.Refresh()

@@ -12,6 +12,7 @@ import (
 
 	"fathom/actions"
 	"fathom/analysis/faults"
+	"fathom/analysis/incidents"
 	"fathom/internal/finding"
 	"fathom/keymap"
 	"fathom/theme"
@@ -280,6 +281,6 @@ func UIDColumn() list.Column { return list.Data("uid", func(r feed.Row) any { re
 // faultsOf is the list of the faults of one kind.
 func faultsOf(of kinds.Resource, namespace string) pane.Ref {
 	return pane.Ref{View: "faults", Namespace: namespace, Object: pane.Object{GVR: of.GVR}, Where: &pane.Where{Label: of.GVR.Resource, Match: func(r feed.Row) bool {
-		return r.(*faults.Fault).Of.GVR.GroupResource() == of.GVR.GroupResource()
+		return r.(*incidents.Entry).Of.GVR.GroupResource() == of.GVR.GroupResource()
 	}}}
 }

@@ -43,6 +43,8 @@ type Column struct {
 	long     bool // see Long
 	// Cell returns the untrusted text on screen, and its style. now is for ages.
 	Cell func(r feed.Row, now time.Time) (string, theme.Style)
+	// Drawn returns a shorter text for the screen. Filters, sorting and print go by the cell's. It may be nil.
+	Drawn func(r feed.Row) string
 	// Printed returns what scripts expect instead of the cell's text, such as kubectl's word. If nil, the cell's text is printed.
 	Printed func(r feed.Row) string
 	// Value returns the value in JSON. If nil, it is the printed text.
@@ -412,6 +414,9 @@ func (s listSource) Leaving(i int) bool {
 func (s listSource) Cell(i, col int) table.Cell {
 	row, now := s.s.Row(i), s.p.now()
 	text, style := s.p.cols[col].Cell(row, now)
+	if drawn := s.p.cols[col].Drawn; drawn != nil {
+		text = drawn(row)
+	}
 	if s.p.cols[col].long {
 		text = strings.ReplaceAll(text, "\n", " ") // as below the rows
 	}

@@ -62,6 +62,8 @@ type Spec struct {
 	Enter func(feed.Row) tea.Cmd
 	// Target returns a row as the target of an action, or says why no action applies. It is nil if none applies to any row.
 	Target func(feed.Row) (t actions.Target, why string)
+	// Whole returns what the lines below the rows say of the selected one. If it is nil, they have what its cells had to cut.
+	Whole func(feed.Row) Whole
 	// Above draws what is above the rows, and returns how many lines it used.
 	Above func(draw.Area) int
 }
@@ -337,6 +339,9 @@ func (p *Pane) Draw(a draw.Area, focused bool) {
 	}
 	p.DrawTable(a, draw.Rect{Y: y, W: a.W(), H: a.H() - y}, focused)
 }
+
+// IsFiltered reports whether the list has a filter, or the merged list that it is a part of.
+func (p *Pane) IsFiltered() bool { return !p.Expr.IsEmpty() || p.into != nil && !p.into.Expr.IsEmpty() }
 
 // Empty implements Besides.
 func (p *Pane) Empty() bool {

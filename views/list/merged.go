@@ -97,6 +97,9 @@ func (m *Merged) adoptOrder(list *Pane) {
 	m.decl.Labels = list.decl.Labels
 	m.sort, m.desc, m.wide = list.sort, list.desc, list.wide
 
+	if whole := list.decl.Whole; whole != nil {
+		m.decl.Whole = func(r feed.Row) Whole { return whole(r.(*MergedRow).Row) }
+	}
 	if order := list.decl.Order; order != nil {
 		m.decl.Order = func(a, b feed.Row) int { return order(a.(*MergedRow).Row, b.(*MergedRow).Row) }
 	}

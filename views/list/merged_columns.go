@@ -118,6 +118,7 @@ func (p partColumns) column() Column {
 		merged.Text = nil
 	}
 
+	merged.Drawn = forRows(p, func(c *Column) func(feed.Row) string { return c.Drawn })
 	merged.Printed = forRows(p, func(c *Column) func(feed.Row) string { return c.Printed })
 	merged.Value = forRows(p, func(c *Column) func(feed.Row) any { return c.Value })
 	merged.Hidden = func() bool {

@@ -92,6 +92,10 @@ func (p *Pane) drawBelow(a draw.Area, h int, focused bool) {
 		return
 	}
 	strip := draw.Rect{Y: a.H() - h, W: a.W(), H: h}
+	if p.decl.Whole != nil {
+		DrawWhole(a.Sub(strip), p.Env.Theme, p.decl.Whole(r))
+		return
+	}
 	if missing == 0 || missing > h+nearly || p.oftenMore() {
 		DrawWhole(a.Sub(strip), p.Env.Theme, p.whole(r))
 		return

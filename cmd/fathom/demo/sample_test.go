@@ -8,7 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/incidents"
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
@@ -62,7 +62,7 @@ func faultsAt(t *testing.T, origin watchers.Origin, at time.Time) sets.Set[strin
 	group := run.NewGroup(t.Context(), nil)
 	defer group.Stop()
 
-	search := faults.Open(group, watchers.NewHubOf(group, origin, watchers.Options{Saved: at}), faults.Options{})
+	search := new(incidents.Engine).Open(group, incidents.Cluster{Hub: watchers.NewHubOf(group, origin, watchers.Options{Saved: at})}, incidents.Scope{}, nil)
 	defer search.Close()
 	list := search.Feed(feed.Query{})
 	defer list.Close()
@@ -71,7 +71,7 @@ func faultsAt(t *testing.T, origin watchers.Origin, at time.Time) sets.Set[strin
 
 	names := sets.New[string]()
 	for _, row := range list.Snapshot().All() {
-		fault := row.(*faults.Fault)
+		fault := row.(*incidents.Entry)
 		names.Insert(fault.Namespace + "/" + fault.Name + ": " + fault.Cause)
 	}
 	return names

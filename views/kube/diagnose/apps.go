@@ -11,6 +11,7 @@ import (
 
 	"fathom/actions"
 	"fathom/analysis/apps"
+	"fathom/analysis/incidents"
 	"fathom/analysis/compare"
 	"fathom/internal/figure"
 	"fathom/internal/finding"
@@ -198,7 +199,8 @@ func belowApp(view string) func(*appList) tea.Cmd {
 		case !ok:
 			return views.Toast(p.NoRow(), true)
 		case view == "faults":
-			return views.Open(pane.Ref{View: view, Namespace: a.Namespace, Where: &pane.Where{Label: "app/" + a.Name, Match: func(r feed.Row) bool { return a.Broke(r) }}})
+			broke := list.Of(func(e *incidents.Entry) bool { return a.Broke(e.Fault) })
+			return views.Open(pane.Ref{View: view, Namespace: a.Namespace, Where: &pane.Where{Label: "app/" + a.Name, Match: broke}})
 		}
 		return views.Open(appRef(view, a))
 	}

@@ -8,8 +8,8 @@ import (
 
 	"fathom/actions"
 	"fathom/analysis/faults"
+	"fathom/analysis/incidents"
 	"fathom/analysis/outage"
-	"fathom/internal/finding"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/draw"
@@ -25,9 +25,11 @@ import (
 // faultList shows everything that does not work, and why.
 type faultList struct {
 	*mixed
-	node     *outage.Report // the last one that was drawn
-	kubelets faults.Kubelets
-	doubt    string // theirs, as it was drawn
+	node *outage.Report // the last one that was drawn
+	note string         // above the rows, as it was drawn
+
+	drillDown *pane.Where // that the view was opened with
+	fold      fold
 }
 
 func FaultsView() views.View {
@@ -35,6 +37,8 @@ func FaultsView() views.View {
 		Name: "faults", Aliases: []string{"fault", "problems", "unhealthy"}, Help: "unhealthy objects and root causes", Whole: true,
 		Keys: []views.Key{
 			views.NewKey("faults.timeline", kube.TimelineKeys, "what changed", (*faultList).openTimeline).OnRow().Overriding(),
+			views.NewKey("faults.unfold", "+", "unfold", (*faultList).toggleFold).Hinted(),
+			views.NewKey("faults.mute", "M", "mute", (*faultList).toggleMute).OnRow(),
 		},
 		Open: newFaults,
 	})
@@ -42,7 +46,7 @@ func FaultsView() views.View {
 
 // openTimeline shows the changes before the selected fault. A Helm release is no object, so its namespace stands for it.
 func (p *faultList) openTimeline() tea.Cmd {
-	return list.WithOne(p.Pane, func(fault *faults.Fault) tea.Cmd {
+	return list.WithOne(p.Pane, func(fault *incidents.Entry) tea.Cmd {
 		if fault.Of == faults.Release {
 			return kube.OpenTimeline(p.Env, pane.Object{Namespace: fault.Namespace}, fault.Verdict)
 		}
@@ -51,62 +55,20 @@ func (p *faultList) openTimeline() tea.Cmd {
 	})
 }
 
-// whyWithEvidence shows both texts. In JSON they are apart, so that "why" is the same in every view.
-func whyWithEvidence() list.Column {
-	both := func(f *faults.Fault) string { return strings.TrimSpace(f.Why + " " + f.Evidence) }
-
-	column := list.Word("WHY", "why", both).WithPriority(0).Flex().WithMin(32).Long()
-	column.Value = list.Data("why", func(f *faults.Fault) any { return f.Why }).Value
-
-	return column
-}
-
-// newFaultAge is how long a fault is marked as new.
-const newFaultAge = 5 * time.Minute
-
-// sinceColumn marks new faults on screen. Printed tables have the plain age.
-func sinceColumn(asOf func() time.Time) list.Column {
-	column := list.SinceColumn().WithWidth(len("4m59s (new)"))
-	age := column.Cell
-
-	column.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
-		text, style := age(r, now)
-		if now.Sub(r.(*faults.Fault).Since) < newFaultAge {
-			return text + " (new)", theme.Warn // comparisons in filters ignore what is in parentheses
-		}
-		return text, style
-	}
-	column.Printed = func(r feed.Row) string {
-		text, _ := age(r, asOf())
-		return text
-	}
-
-	return column
-}
-
 func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	type F = *faults.Fault
-	p := &faultList{}
-	p.kubelets.API, p.kubelets.WhyNot = kube.ToKubelets(env)
-	p.mixed = newMixed(func() kube.Search {
-		return faults.Open(env.Group, env.Hub, faults.Options{Namespace: r.Namespace, Only: r.Object.GVR.GroupResource(),
-			Secrets: !env.Cluster.ReadOnly(), Kubelets: &p.kubelets, Logs: true})
-	}, F.Object)
+	type E = *incidents.Entry
+
+	request := &faults.Request{Secrets: !env.Cluster.ReadOnly(), Kubelets: &faults.Kubelets{}}
+	request.Kubelets.API, request.Kubelets.WhyNot = kube.ToKubelets(env)
+	scope := incidents.Scope{Namespace: r.Namespace, Only: r.Object.GVR.GroupResource()}
+
+	p := &faultList{drillDown: r.Where}
+	p.mixed = newMixed(func() kube.Search { return env.Incidents.Open(env.Group, kube.Diagnosed(env), scope, request) }, E.Object)
 	return p, p.list(env, r, list.Spec{
-		One: "fault", Sort: "cause", Above: p.above,
-		Columns: []list.Column{
-			kube.CauseColumn(),
-			kube.NamespaceColumn(), kindColumn(func(f F) string { return f.Of.Kind }).WithPriority(1), objectColumn(),
-			sinceColumn(env.AsOf), whyWithEvidence(),
-			list.When("READ", "readAt", func(f F) time.Time { return f.ReadAt }).OnlyWide(),
-			list.Data("level", func(f F) any { return faultLevels[f.Severity] }),
-			kube.VerdictField(func(f F) finding.Verdict { return f.Verdict }),
-			list.Data("pod", func(f F) any { return f.Pod }),
-			list.Data("evidence", func(f F) any { return f.Evidence }),
-		},
-		Empty: kube.NothingFound("No faults found."), Enter: func(r feed.Row) tea.Cmd { return kube.ExplainFault(env, r.(F)) },
+		One: "fault", Sort: "cause", Above: p.above, Columns: faultColumns(env), Whole: describeEntry,
+		Empty: p.describeEmpty, Enter: func(r feed.Row) tea.Cmd { return kube.ExplainFault(env, r.(E).Fault) },
 		Target: func(r feed.Row) (actions.Target, string) {
-			if r.(F).Of == faults.Release {
+			if r.(E).Of == faults.Release {
 				return actions.Target{}, ofRelease
 			}
 			return kube.TargetOf(p.object(r)), ""
@@ -114,26 +76,38 @@ func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	})
 }
 
+func (p *faultList) describeEmpty(state feed.State) string {
+	if p.mutedCount() > 0 && p.fold.hiding {
+		return "All incidents are muted."
+	}
+
+	return kube.NothingFound("No faults found.")(state)
+}
+
 func (p *faultList) above(a draw.Area) int {
-	if y := detail.DrawCause(a, p.Env); y > 0 || p.doubt == "" {
+	y := detail.DrawCause(a, p.Env)
+	if p.note == "" || y > 0 && p.mutedCount() == 0 {
 		return y
 	}
-	return list.Sentence(document.Padded(a), 0, 2, theme.Dim, p.doubt)
+	return list.Sentence(document.Padded(a), y, 2, theme.Dim, p.note)
 }
 
 // Sync implements Pane.
 func (p *faultList) Sync() bool {
-	node, doubt := p.node, p.doubt
-	p.node, p.doubt = p.Env.Host.Report(), p.kubelets.Doubt()
-	return p.mixed.Sync() || p.node != node || p.doubt != doubt
+	p.applyFold()
+	changed := p.mixed.Sync()
+
+	node, note := p.node, p.note
+	p.node, p.note = p.Env.Host.Report(), p.describeState()
+	return changed || p.node != node || p.note != note
 }
 
-// Doubt returns the first cause on this node, or else what is not known of volumes, for print.
+// Doubt returns the first cause on this node, or else what is not known of volumes and logs, for print.
 func (p *faultList) Doubt() string {
 	if causes := p.Env.Causes(); len(causes) > 0 {
 		return causes[0].Why + " " + causes[0].Next
 	}
-	return p.kubelets.Doubt()
+	return strings.TrimSpace(p.volumeDoubt() + " " + p.describeUnread())
 }
 
 // ofRelease is shown if the user presses a key for objects on a Helm release, which is not an object of the API server.
@@ -141,7 +115,7 @@ const ofRelease = "this is a Helm release: press Enter to list its revisions and
 
 // Object implements views.OnObject.
 func (p *faultList) Object() (pane.Object, feed.Row, string) {
-	if f, ok := p.Row().(*faults.Fault); ok && f.Of == faults.Release {
+	if f, ok := p.Row().(*incidents.Entry); ok && f.Of == faults.Release {
 		return pane.Object{}, nil, ofRelease
 	}
 	return p.mixed.Object()
@@ -152,7 +126,7 @@ func (p *faultList) Preview() (pane.Ref, string) { return views.Preview(p) }
 
 // Suggests implements pane.Suggester.
 func (p *faultList) Suggests() keymap.Intent {
-	switch f, _ := p.Row().(*faults.Fault); {
+	switch f, _ := p.Row().(*incidents.Entry); {
 	case f == nil:
 		return ""
 	case f.Cause == faults.StuckDeletion && f.Pod == "" && !f.Protected:
@@ -167,6 +141,3 @@ func (p *faultList) Suggests() keymap.Intent {
 		return kube.DiagnosisKey(f.Of)
 	}
 }
-
-// faultLevels are the words for the severities in JSON.
-var faultLevels = [...]string{finding.Info: "minor", finding.Warning: "partial", finding.Critical: "down"}

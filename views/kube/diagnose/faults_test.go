@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"fathom/analysis/faults"
+	"fathom/analysis/incidents"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testviews"
@@ -32,7 +33,7 @@ func listFault(t *testing.T, of kinds.Resource, age time.Duration) *faultList {
 		fault.Since = now.Add(-age)
 	}
 	rows := foundRows{feed.NewStaticSource(env.Group)}
-	rows.Set(testviews.Live(), fault)
+	rows.Set(testviews.Live(), &incidents.Entry{Fault: fault})
 
 	p := opened.(*faultList)
 	p.Search = rows

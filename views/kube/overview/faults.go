@@ -8,7 +8,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/incidents"
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/theme"
@@ -47,17 +47,19 @@ func (f *frame) faultsPanel() *panel {
 		p.rows, p.paint = l.rows, func(s surface) *link { l.paint(s); return nil }
 		return p
 	}
+	describe := describeIncident
 	l := entries{f, all.Len(), func(i int) entry {
-		x := all.Row(i).(*faults.Fault)
+		x := all.Row(i).(*incidents.Entry)
 		level := views.VerdictStyle(x.Verdict)
-		return entry{"fault/" + x.ID(), level, [][]draw.Span{{span(x.Cause, level)}, f.since(x.Since), f.object(x.Of.Kind, x.Namespace, x.Name)}, x.Why,
-			func() tea.Cmd { return kube.ExplainFault(f.env, x) }}
+		return entry{"fault/" + x.ID(), level, [][]draw.Span{{span(x.Cause, level)}, f.since(x.Since), f.object(x.Of.Kind, x.Namespace, x.Name)}, describe(x),
+			func() tea.Cmd { return kube.ExplainFault(f.env, x.Fault) }}
 	}, []int{0, ageWidth, 0}}
 	p.count, p.rows = figure.Count(all.Len()), l.rows
 	paint := l.paint
 	if _, margin := f.border(); f.h < tall && !l.fitsWhole(f.w-margin, fewFaultRows) {
 		p.rows = upTo(1, l.n)
 		paint = l.paintLines
+		describe = func(e *incidents.Entry) string { return e.Summary }
 	}
 	p.paint = func(s surface) *link {
 		n, _ := paint(s)
@@ -67,6 +69,16 @@ func (f *frame) faultsPanel() *panel {
 		return &link{"and " + figure.Count(l.n-n) + " more: :faults", l.at(n).level, opens(pane.Ref{View: "faults", Namespace: f.namespace})}
 	}
 	return p
+}
+
+// describeIncident counts the victims, which have no entry of their own. A node names them itself.
+func describeIncident(e *incidents.Entry) string {
+	text := kube.JoinWith(e.Why, " ", e.Setting)
+	if e.Victims > 0 && e.Of.GVR != kinds.Nodes() {
+		text += " Affects " + figure.Plural(e.Affected, "workload") + "."
+	}
+
+	return text
 }
 
 // noFaults says that there are none, or why that is not known.

@@ -10,6 +10,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/analysis/faults"
+	"fathom/analysis/incidents"
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/ui/draw"
@@ -20,7 +21,6 @@ import (
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 	"fathom/watchers/metrics"
-	"fathom/watchers/scan"
 	"fathom/watchers/summary"
 )
 
@@ -30,8 +30,8 @@ type overview struct {
 	ref  pane.Ref
 	data data
 
-	search *scan.Asked // keeps what it has found while the pane is closed
-	open   *sources    // nil while the pane is closed
+	search *incidents.View
+	open   *sources // nil while the pane is closed
 
 	wraps  wraps
 	spots  []spot // of the last frame
@@ -108,12 +108,8 @@ func (p *overview) Open() {
 	if h == nil || p.open != nil {
 		return
 	}
-	if p.search == nil { // by starting fathom, nobody has asked to read Secrets or to call kubelets
-		p.search = faults.Open(p.env.Group, h, faults.Options{Namespace: p.ref.Namespace})
-	} else {
-		p.search.Continue()
-	}
-	s := &sources{since: time.Now(), plane: summary.OpenControlPlane(h), faults: p.search.Feed(kube.WorstFaultFirst())}
+	p.search = kube.WatchIncidents(p.env, p.ref.Namespace)
+	s := &sources{since: time.Now(), plane: summary.OpenControlPlane(h), faults: p.search.Feed(kube.WorstIncidentFirst())}
 	s.mapped.Store(p.data.pic.Value.usage)
 	s.pic = summary.DeriveOverview(h, p.ref.Namespace, func(o *summary.Overview, onNodes map[string]kinds.Amount) *picture {
 		return &picture{*o, mapOf(o.Nodes, onNodes, o.AllPods, s.mapped.Load(), h.Now())}

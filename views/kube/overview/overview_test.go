@@ -11,7 +11,7 @@ import (
 	"github.com/charmbracelet/x/exp/golden"
 	corev1 "k8s.io/api/core/v1"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/incidents"
 	"fathom/internal/config/remember"
 	"fathom/internal/finding"
 	"fathom/internal/testutil/testenv"
@@ -123,9 +123,9 @@ func TestFaultsAreThoseOfTheList(t *testing.T) {
 		all.Open()
 		defer all.Close()
 		watch(all, 10*time.Second)
-		var want []*faults.Fault
+		var want []*incidents.Entry
 		for testviews.Frame(all, 200, 50); ; all.Do(keymap.Down) {
-			f := all.(interface{ Row() feed.Row }).Row().(*faults.Fault)
+			f := all.(interface{ Row() feed.Row }).Row().(*incidents.Entry)
 			if slices.Contains(want, f) {
 				break
 			}

@@ -35,20 +35,21 @@ import (
 
 // about is what a preview says about an object.
 type about struct {
-	kind    kube.Kind // zero: it has no typed rows
-	row     feed.Row  // nil then
-	verdict finding.Verdict
-	culprit *kinds.PodRow // the pod that explains a fault, or nil
-	typed   any           // the object, such as a *corev1.Pod; nil, too
-	pods    []*kinds.PodRow
-	phase   string   // of an object without a row
-	says    []string // why it is so, what it waits for, conditions that are not as they should be
-	facts   []fact   // see abouts
-	first   int      // how many of them are above the log of a crash
-	events  []*kinds.EventRow
-	silent  string // why there are no events
-	log     logOf
-	before  before
+	kind      kube.Kind // zero: it has no typed rows
+	row       feed.Row  // nil then
+	verdict   finding.Verdict
+	fault     *faults.Fault // may be nil
+	culprit   *kinds.PodRow // the pod that explains a fault, or nil
+	typed     any           // the object, such as a *corev1.Pod; nil, too
+	pods      []*kinds.PodRow
+	phase     string   // of an object without a row
+	says      []string // why it is so, what it waits for, conditions that are not as they should be
+	facts     []fact   // see abouts
+	first     int      // how many of them are above the log of a crash
+	events    []*kinds.EventRow
+	silent    string // why there are no events
+	log       logOf
+	diagnosis diagnosis
 
 	requested kinds.Amount // by the pods of a node, if all are known
 }
@@ -141,7 +142,10 @@ func readAbout(ctx context.Context, env *views.Env, o pane.Object) (about, error
 		a.silent = whyNot(failed, "list events", o.Namespace)
 	}
 	if of := (kinds.Resource{GVR: o.GVR, Kind: o.Kind, Namespaced: o.Namespace != ""}); object != nil && faults.Judged(of) {
-		a.verdict, a.culprit = faults.Once(ctx, env.Hub, of, a.row, object, env.AsOf(), slices.Concat(feed.AsRows(a.events), feed.AsRows(a.pods))...)
+		a.verdict, a.fault = faults.Once(ctx, env.Hub, of, a.row, object, env.AsOf(), slices.Concat(feed.AsRows(a.events), feed.AsRows(a.pods))...)
+		if a.fault != nil {
+			a.culprit = a.fault.PodRow
+		}
 		a.row = kinds.WithVerdict(a.row, a.verdict)
 		a.choosePreviousLog(ctx, env.Hub, o)
 		a.says = slices.DeleteFunc(a.says, func(s string) bool {
@@ -400,7 +404,7 @@ func (a *about) head(t *sheet) {
 			t.say(0, theme.Default, "", theme.Default, s)
 		}
 	}
-	a.before.tell(t)
+	a.diagnosis.tell(t)
 }
 
 // status returns the state first, then the other columns with a high priority.

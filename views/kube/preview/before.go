@@ -20,6 +20,7 @@ import (
 
 // before is what happened shortly before a fault began.
 type before struct {
+	failing kinds.ObjectName
 	since   time.Time
 	changes []*timeline.Entry // the newest first
 	note    string
@@ -32,13 +33,13 @@ func (b before) tell(t *sheet) {
 		limit = 8
 	}
 
-	t.say(0, theme.Default, "", theme.Default, kube.JoinWith(timeline.DescribeSuspects(b.changes, b.since, limit), " ", b.note))
+	t.say(0, theme.Default, "", theme.Default, kube.JoinWith(timeline.DescribeSuspects(b.changes, b.failing, b.since, limit), " ", b.note))
 }
 
 // whatHappened says what was changed shortly before a workload or a pod stopped working.
-func whatHappened(ctx context.Context, env *views.Env, a *about, o pane.Object) before {
+func whatHappened(ctx context.Context, env *views.Env, a *about, o pane.Object, dependencies []kinds.ObjectName) before {
 	since := a.verdict.Since
-	failure := timeline.Failure{Since: since, Events: a.events}
+	failure := timeline.Failure{Since: since, Events: a.events, Dependencies: dependencies}
 	if a.culprit != nil {
 		failure.Node = a.culprit.Node
 	}
@@ -60,16 +61,17 @@ func whatHappened(ctx context.Context, env *views.Env, a *about, o pane.Object) 
 
 	failure.Object, failure.Resource = workload, kinds.Resource{GVR: o.GVR, Kind: o.Kind}
 	changes := timeline.Suspects(ctx, env.Hub, env.Source, failure)
+	failing := failure.Resource.NameOf(workload)
 
 	switch created := workload.GetCreationTimestamp().Time; {
 	case o.GVR == kinds.Pods():
-		return before{since: since, changes: changes}
+		return before{failing: failing, since: since, changes: changes}
 	case since.Sub(created) < time.Minute && (len(changes) == 0 || !changes[0].At.After(created)):
 		return before{note: o.Kind + " " + o.Name + " has had this problem since it was created."}
 	case len(changes) == 0:
 		return before{}
 	default:
-		return before{since: since, changes: changes, note: describeEarlierFailure(ctx, env, o, changes[0].At, since)}
+		return before{failing: failing, since: since, changes: changes, note: describeEarlierFailure(ctx, env, o, changes[0].At, since)}
 	}
 }
 

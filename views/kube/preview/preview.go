@@ -39,7 +39,7 @@ type preview struct {
 	env     *views.Env
 	opened  pane.Ref
 	reads   views.Reads
-	further views.Reads // of what was changed before
+	further views.Reads // of the diagnosis
 	about   about
 	listed  about     // what its list knows, until it is read
 	at      time.Time // when it was read; zero: not yet
@@ -117,16 +117,15 @@ type previewLog struct {
 	err   error
 }
 
-// readBefore finds out what was changed. That takes several requests, so everything else is shown first.
-func (p *preview) readBefore() tea.Cmd {
+// readDiagnosis finds the cause, and what was changed. That takes several requests, so everything else is shown first.
+func (p *preview) readDiagnosis() tea.Cmd {
 	a := p.about
-	_, isWorkload := a.row.(*kinds.WorkloadRow)
-	if _, isPod := a.row.(*kinds.PodRow); !isWorkload && !isPod || !a.verdict.Health.IsFault() || a.verdict.Since.IsZero() {
+	if a.fault == nil {
 		return nil
 	}
-	late := func(error) tea.Msg { return a.before }
-	return p.env.Go(views.Job{What: "loading recent changes", For: p, Reads: &p.further, Late: late}, func(ctx context.Context) tea.Msg {
-		return whatHappened(ctx, p.env, &a, p.opened.Object)
+	late := func(error) tea.Msg { return a.diagnosis }
+	return p.env.Go(views.Job{What: "looking for the cause", For: p, Reads: &p.further, Late: late}, func(ctx context.Context) tea.Msg {
+		return diagnose(ctx, p.env, &a, p.opened.Object)
 	})
 }
 
@@ -155,12 +154,12 @@ func (p *preview) Update(msg any) tea.Cmd {
 			p.log.Clear()
 		}
 		if m.verdict.Health.IsFault() {
-			m.before = p.about.before // until it is read again
+			m.diagnosis = p.about.diagnosis // until it is read again
 		}
 		p.about, p.at, p.err, p.logWhy = m, p.env.Now(), nil, ""
-		return tea.Batch(p.readLog(), p.readBefore())
-	case before:
-		p.about.before = m
+		return tea.Batch(p.readLog(), p.readDiagnosis())
+	case diagnosis:
+		p.about.diagnosis = m
 	case previewLog:
 		p.log.Clear()
 		p.cause = ""

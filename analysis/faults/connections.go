@@ -1,0 +1,100 @@
+package faults
+
+import (
+	"context"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"fathom/analysis/needs"
+	"fathom/analysis/network"
+	"fathom/internal/coverage"
+	"fathom/watchers"
+	"fathom/watchers/kinds"
+)
+
+const blockedCause = "blocked connection"
+
+// mostTraced is for how many workloads of a kind a scan reads the pods at both ends of their connections.
+const mostTraced = 30
+
+// findBlockedCalls applies the rules of :path to the Services that templates name. It only reports settings: a Service
+// whose pods fail has a fault of its own.
+func (s *sweep) findBlockedCalls(ctx context.Context, reports []*needs.Report) map[*needs.Report]*Reason {
+	namespaces := sets.New[string]()
+	for _, report := range reports {
+		for _, call := range report.Calls {
+			namespaces.Insert(report.Namespace, call.Service.Namespace)
+		}
+	}
+	if len(namespaces) == 0 {
+		return nil
+	}
+
+	ctx = coverage.Untracked(ctx) // the pods prove that the workload runs, and an unread hop never blocks
+	tracer := network.NewTracer(s.Hub)
+	if len(namespaces) > fewNamespaces {
+		tracer.ReadAllNamespaces(ctx)
+	}
+	if !s.forOne {
+		pods, _ := s.watchedPods(ctx)
+		tracer.EstimateWith(pods)
+	}
+
+	blocked := map[*needs.Report]*Reason{}
+	traced := 0
+
+	for _, report := range reports {
+		var calls []needs.Call
+		for _, call := range report.Calls {
+			if tracer.MayBeBlocked(ctx, report.Caller.Pod(), call.Service, call.Host, call.Port) {
+				calls = append(calls, call)
+			}
+		}
+
+		if len(calls) > 0 && traced < mostTraced {
+			traced++
+			blocked[report] = traceCalls(ctx, tracer, readRunningPod(ctx, s.Hub, report), calls)
+		}
+	}
+
+	return blocked
+}
+
+// readRunningPod returns nil if there is none. A template lacks the labels that controllers and webhooks add.
+func readRunningPod(ctx context.Context, r watchers.Reader, report *needs.Report) (newest *corev1.Pod) {
+	query := watchers.Query{GVR: kinds.Pods(), Namespace: report.Namespace, Labels: report.Caller.Selector(), FirstPage: true}
+
+	r.List(ctx, query, watchers.AsTyped("Pod", nil, func(o watchers.Object) {
+		pod := o.(*corev1.Pod)
+		isNewest := newest == nil || pod.CreationTimestamp.After(newest.CreationTimestamp.Time)
+
+		if isNewest && pod.Status.Phase == corev1.PodRunning {
+			newest = pod.DeepCopy()
+		}
+	}))
+
+	return newest
+}
+
+func traceCalls(ctx context.Context, tracer *network.Tracer, from *corev1.Pod, calls []needs.Call) *Reason {
+	if from == nil {
+		return nil
+	}
+
+	for _, call := range calls {
+		way := tracer.Trace(ctx, from, call.Host, call.Port)
+		if way.ToItself { // programs are often told their own address
+			continue
+		}
+
+		for _, obstacle := range way.Obstacles {
+			if obstacle.Certain && obstacle.IsSetting {
+				why := sentence(call.String()) + " " + obstacle.Why
+				return &Reason{Cause: blockedCause, Short: obstacle.Short, Why: why, Next: obstacle.Fix, Culprit: obstacle.Object}
+			}
+		}
+	}
+
+	return nil
+}

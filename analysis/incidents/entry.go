@@ -1,0 +1,105 @@
+// Package incidents turns faults into incidents: it examines the pods behind them, links each victim to its cause, and
+// ranks the result. It changes no verdict, so lists, which do without it, agree with it.
+package incidents
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"fathom/analysis/faults"
+	"fathom/analysis/network"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+)
+
+// Entry is a fault, and its place in an incident. It is immutable once it is in a feed. All texts are untrusted.
+type Entry struct {
+	*faults.Fault
+	Diagnosis
+}
+
+// Diagnosis is what is known of a fault besides its verdict.
+type Diagnosis struct {
+	Summary  string // for its row, the fact first
+	Setting  string // what its error has been traced to
+	Step     string // what to do; empty for a victim
+	Log      string // the error line
+	Suspect  string // a sentence on the changes before it began
+	Examined time.Time
+
+	// CausedBy is the object with the fault behind this one, or the dependency that the incident's members share.
+	CausedBy kinds.ObjectName
+	Because  string // that, in a sentence
+
+	Depth    int // 0 for the entry that stands for the incident
+	Victims  int // the entries beneath it
+	Affected int // workloads, with those of its victims
+	// Order puts the worst incident first, and each victim after its cause. It holds across clusters.
+	Order feed.SortKey
+	// Incident is the same for all its entries, and changes with its cause.
+	Incident string
+}
+
+// Same implements [scan.Row].
+func (e *Entry) Same(other *Entry) bool {
+	return e.Diagnosis == other.Diagnosis && e.Fault.Same(other.Fault)
+}
+
+// Reason returns the verdict's reason, and for a victim its cause.
+func (e *Entry) Reason() string { return sentences(e.Why, e.Because) }
+
+// Evidence returns the setting, the next step and the error line.
+func (e *Entry) Evidence() string {
+	if e.Log == "" {
+		return sentences(e.Setting, e.Step)
+	}
+
+	return sentences(e.Setting, e.Step, "Log: "+e.Log)
+}
+
+// Sentences returns all that is known.
+func (e *Entry) Sentences() string { return sentences(e.Reason(), e.Suspect, e.Evidence()) }
+
+func sentences(all ...string) string {
+	return strings.Join(slices.DeleteFunc(all, func(s string) bool { return s == "" }), " ")
+}
+
+// Describe returns "StatefulSet shop/db", or "" for the zero name.
+func Describe(name kinds.ObjectName) string {
+	return strings.TrimSpace(name.Kind + " " + network.Full(name))
+}
+
+// longestLine is how much of an error line is quoted, in runes.
+const longestLine = 240
+
+func shorten(line string) string {
+	if runes := []rune(line); len(runes) > longestLine {
+		return string(runes[:longestLine]) + "..."
+	}
+
+	return line
+}
+
+// describe fills in what the examination has found. Texts are only joined here and in the methods above.
+func (m *member) describe() {
+	found := m.found
+	m.Summary, m.Step, m.Suspect, m.Examined = m.Short, cmp.Or(found.Next, m.Next), found.suspect, found.at
+
+	if !m.Names(found.Culprit) {
+		m.Setting = found.Why
+	}
+	if found.IsLogged && !found.repeatsStatus {
+		m.Log = shorten(found.Error.Line)
+	}
+
+	switch {
+	case found.Short != "" && m.cause == nil:
+		m.Summary = found.Short
+	case m.Log != "" && found.Error.IsError:
+		m.Summary = cmp.Or(found.state, m.Cause) + ": " + found.gist
+	case m.Log != "":
+		m.Summary += "; last line: " + found.gist
+	}
+}

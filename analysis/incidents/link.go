@@ -1,0 +1,182 @@
+package incidents
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"time"
+
+	"fathom/analysis/faults"
+	"fathom/internal/finding"
+	"fathom/watchers/kinds"
+)
+
+// member is an entry while its incident is put together.
+type member struct {
+	*Entry
+	found *examination // never nil
+
+	cause   *member // whose fault leads to this one
+	leader  *member // with which it shares an error and a dependency, if it has no cause
+	beneath []*member
+}
+
+var unexamined = &examination{}
+
+func (m *member) above() *member { return cmp.Or(m.cause, m.leader) }
+
+func (m *member) isAbove(other *member) bool {
+	for ; other != nil; other = other.above() {
+		if other == m {
+			return true
+		}
+	}
+
+	return false
+}
+
+// link groups faults into incidents. examined returns nil for a fault that has not been examined.
+func link(all []*faults.Fault, examined func(*faults.Fault) *examination) []*member {
+	members := make([]*member, len(all))
+	byName := make(map[kinds.ObjectName]*member, len(all))
+
+	for i, fault := range all {
+		members[i] = &member{Entry: &Entry{Fault: fault}, found: cmp.Or(examined(fault), unexamined)}
+	}
+	slices.SortFunc(members, compareMembers) // so that the same faults always give the same incidents
+
+	for _, m := range members {
+		byName[m.ObjectName()] = m
+	}
+	for _, m := range members {
+		for _, name := range m.StandsFor {
+			byName[name] = cmp.Or(byName[name], m)
+		}
+	}
+
+	for _, m := range members {
+		m.findCause(byName)
+	}
+	groupByDependency(members)
+
+	for _, m := range members {
+		if m.describe(); m.above() != nil {
+			m.above().beneath = append(m.above().beneath, m)
+		}
+	}
+	for _, m := range members {
+		if m.above() == nil {
+			m.arrangeIncident()
+		}
+	}
+
+	return members
+}
+
+func compareMembers(a, b *member) int {
+	if a.Severity != b.Severity {
+		return cmp.Compare(b.Severity, a.Severity)
+	}
+	if a.Namespace != b.Namespace {
+		return cmp.Compare(a.Namespace, b.Namespace)
+	}
+
+	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Of.Kind, b.Of.Kind))
+}
+
+// candidates are the objects whose fault, if they have one, may be the cause.
+func candidates(fault *faults.Fault, found *examination) []kinds.ObjectName {
+	if fault.Culprit.Name == "" {
+		return found.Failing
+	}
+
+	return append([]kinds.ObjectName{fault.Culprit}, found.Failing...)
+}
+
+func (m *member) findCause(byName map[kinds.ObjectName]*member) {
+	for _, name := range candidates(m.Fault, m.found) {
+		other := byName[name]
+		if other == nil || other.IsLatent() || m.isAbove(other) { // two workloads can wait for each other
+			continue
+		}
+
+		if !m.found.NeedsOnset || other.Severity == finding.Critical && follows(m.Since, other.Since) {
+			m.cause = other
+			return
+		}
+	}
+
+	if m.found.NeedsOnset {
+		m.found = m.found.withoutFinding()
+	}
+}
+
+// follows reports whether a fault began with another one. A client may fail before the server's probe does, and takes a
+// few probes or retries to fail itself.
+func follows(victim, cause time.Time) bool {
+	const lead, lag = 30 * time.Second, 3 * time.Minute
+
+	delay := victim.Sub(cause)
+	return !victim.IsZero() && !cause.IsZero() && delay >= -lead && delay <= lag
+}
+
+// bond is an error and a dependency. Faults with the same bond are one incident, even if the dependency looks healthy.
+type bond struct {
+	topic      string
+	dependency kinds.ObjectName
+}
+
+var numbers = regexp.MustCompile(`\d+`)
+
+func (m *member) bonds() (all []bond) {
+	add := func(topic string, dependencies ...kinds.ObjectName) {
+		for _, name := range dependencies {
+			if name.Name != "" {
+				all = append(all, bond{topic, name})
+			}
+		}
+	}
+
+	// Many different things can be wrong with these, but an object that is missing or in the way is one thing.
+	topic := ""
+	if slices.Contains([]string{"Node", "Registry", "Webhook"}, m.Culprit.Kind) {
+		topic = m.Cause
+	}
+	add(topic, m.Culprit)
+
+	switch class := m.found.Error.Class; {
+	case class.IsConnection(), class == "" && !m.found.Error.IsError:
+		add("", m.found.Culprit)
+	default:
+		add(string(class), m.found.Culprit)
+	}
+
+	// Where the error was not traced to one dependency, it has to be the same in its wording too.
+	if m.found.Error.IsError {
+		add(numbers.ReplaceAllString(m.found.gist, "0"), m.found.Uses...)
+	}
+
+	return all
+}
+
+func groupByDependency(members []*member) {
+	leaders := map[bond]*member{}
+
+	for _, m := range members {
+		if m.cause != nil {
+			continue
+		}
+
+		bonds := m.bonds()
+		for _, b := range bonds {
+			if leader := leaders[b]; leader != nil && m.leader == nil {
+				leader.CausedBy = cmp.Or(leader.CausedBy, b.dependency)
+				m.leader, m.CausedBy = leader, b.dependency
+			}
+		}
+
+		for _, b := range bonds {
+			leaders[b] = cmp.Or(leaders[b], m.leader, m)
+		}
+	}
+}

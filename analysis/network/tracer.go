@@ -1,0 +1,197 @@
+package network
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"fathom/analysis/netpol"
+	"fathom/watchers"
+	"fathom/watchers/kinds"
+	"fathom/watchers/scan"
+)
+
+// Tracer applies the rules of [Path] without a watch. It reads what a connection needs when that is first asked for, and
+// never again, so it is for one scan. It is not safe for concurrent use.
+type Tracer struct {
+	lists   lists
+	current *cluster // nil after a read
+
+	asked         sets.Set[queryKey]
+	allNamespaces bool
+	sampled       sets.Set[kinds.ObjectName] // Services with more pods than were read
+	enforcement   *netpol.Enforcement
+
+	templates map[string][]backer // by namespace
+	estimates podIndex
+}
+
+type queryKey struct{ resource, namespace, labels, fields string }
+
+// NewTracer returns a tracer that has read nothing yet.
+func NewTracer(r watchers.Reader) *Tracer {
+	return &Tracer{
+		lists: lists{Lists: scan.Lists{Reader: r, Now: r.Now()}, once: map[string]listing{}},
+		asked: sets.New[queryKey](), sampled: sets.New[kinds.ObjectName](), templates: map[string][]backer{},
+	}
+}
+
+func (t *Tracer) isFirst(key queryKey) bool {
+	defer t.asked.Insert(key)
+	return !t.asked.Has(key)
+}
+
+// read reports whether objects follow the first page.
+func (t *Tracer) read(ctx context.Context, q watchers.Query) (more bool) {
+	if !t.isFirst(queryKey{q.GVR.GroupResource().String(), q.Namespace, q.Labels, q.Fields}) {
+		return false
+	}
+
+	t.current = nil
+	return t.lists.read(ctx, q).More > 0
+}
+
+func (t *Tracer) cluster() *cluster {
+	if t.current != nil {
+		return t.current
+	}
+
+	c := newCluster(t.lists)
+	if c.plugins = 0; t.enforcement != nil { // a few pods say nothing of the cluster's plugins
+		c.plugins, c.nodes = t.enforcement.Plugins, t.enforcement.Nodes
+	}
+
+	// An endpoint whose pod was not read would count as an address outside the cluster.
+	for name := range t.sampled {
+		for _, s := range c.slices[name] {
+			s.endpoints = slices.DeleteFunc(s.endpoints, func(e endpoint) bool { return c.pod(name.Namespace, e.pod) == nil })
+		}
+	}
+
+	t.current = c
+	return c
+}
+
+var policyResource = networkingv1.SchemeGroupVersion.WithResource("networkpolicies")
+
+// ReadAllNamespaces saves requests if many namespaces will be asked about, and finds Services by their IP address or in
+// the wrong namespace. If that is forbidden, namespaces are still read one by one. Call it before any other method.
+func (t *Tracer) ReadAllNamespaces(ctx context.Context) {
+	if !t.isFirst(queryKey{}) {
+		return
+	}
+
+	if t.read(ctx, watchers.Query{GVR: kinds.Services()}); t.lists.Unread(services) {
+		delete(t.lists.once, services)
+		return
+	}
+
+	t.allNamespaces = true
+	t.read(ctx, watchers.Query{GVR: kinds.Namespaces()})
+	t.read(ctx, watchers.Query{GVR: policyResource})
+}
+
+func (t *Tracer) readNamespace(ctx context.Context, name string) {
+	if t.allNamespaces || isInvalidLabel(name) {
+		return
+	}
+
+	t.read(ctx, watchers.Query{GVR: kinds.Namespaces(), Fields: "metadata.name=" + name})
+	t.read(ctx, watchers.Query{GVR: kinds.Services(), Namespace: name})
+	t.read(ctx, watchers.Query{GVR: policyResource, Namespace: name})
+}
+
+// readCommon reads what all connections depend on: cluster DNS, and the policies that are custom resources.
+func (t *Tracer) readCommon(ctx context.Context) {
+	if !t.isFirst(queryKey{resource: "common"}) {
+		return
+	}
+
+	var custom []string
+	for _, watch := range slices.Concat(ofPolicies, ofMesh) {
+		if watch.Resource != policies && watch.Resource != nodes {
+			custom = append(custom, watch.Resource)
+		}
+	}
+	t.lists.readCustom(ctx, custom...)
+
+	t.read(ctx, watchers.Query{GVR: corev1.SchemeGroupVersion.WithResource(configMaps), Namespace: metav1.NamespaceSystem})
+	t.read(ctx, watchers.Query{GVR: kinds.Pods(), Namespace: metav1.NamespaceSystem, Labels: "k8s-app=node-local-dns", FirstPage: true})
+	t.readNamespace(ctx, metav1.NamespaceSystem)
+	t.readBackends(ctx, t.cluster().nameServer())
+}
+
+// readBackends accepts nil.
+func (t *Tracer) readBackends(ctx context.Context, s *service) {
+	if s == nil || s.ExternalName != "" {
+		return
+	}
+
+	t.read(ctx, watchers.Query{GVR: kinds.EndpointSlices(), Namespace: s.Namespace, Labels: discoveryv1.LabelServiceName + "=" + s.Name})
+
+	selected := watchers.Query{GVR: kinds.Pods(), Namespace: s.Namespace, Labels: labels.FormatLabels(s.Selector), FirstPage: true}
+	if len(s.Selector) > 0 && t.read(ctx, selected) {
+		t.sampled.Insert(s.name())
+	}
+}
+
+// readSurroundings reads what may lift an obstacle, or add one on the client's node. That is worth it only for a
+// connection that seems to fail.
+func (t *Tracer) readSurroundings(ctx context.Context, from *pod) {
+	if t.enforcement == nil {
+		t.enforcement, t.current = new(netpol.ReadEnforcement(ctx, t.lists.Reader)), nil
+	}
+
+	proxy := watchers.Query{GVR: kinds.Pods(), Namespace: metav1.NamespaceSystem, Labels: "k8s-app=kube-proxy", Fields: "spec.nodeName=" + from.Node}
+	t.read(ctx, proxy)
+}
+
+// findService returns the Service that a host stands for in a namespace, or nil.
+func (t *Tracer) findService(ctx context.Context, namespace string, to Target) *service {
+	t.readNamespace(ctx, namespace)
+	t.readCommon(ctx)
+
+	if _, err := netip.ParseAddr(to.Host); err == nil {
+		s, _ := t.cluster().serviceAt(to.Host, to)
+		return s
+	}
+
+	meant := meantService(namespace, to.Host)
+	t.readNamespace(ctx, meant.Namespace)
+	if s := t.cluster().services[meant]; s != nil && s.ExternalName != "" {
+		t.readNamespace(ctx, meantService(namespace, s.ExternalName).Namespace)
+	}
+
+	c := t.cluster()
+	withClusterDNS := &pod{PodRow: &kinds.PodRow{Meta: kinds.Meta{Namespace: namespace}}, unusual: usual}
+	if s := c.lookUp(withClusterDNS, to.Host).service; s != nil {
+		return s
+	}
+	return c.services[meant]
+}
+
+// meantService goes by the shape of a name. It returns the zero value for a name outside the cluster.
+func meantService(namespace, host string) kinds.ObjectName {
+	parts := strings.Split(strings.TrimSuffix(host, "."), ".")
+
+	switch svc := slices.Index(parts, "svc"); {
+	case svc >= 2:
+		return serviceName(parts[svc-1], parts[svc-2])
+	case len(parts) == 1:
+		return serviceName(namespace, parts[0])
+	case len(parts) == 2 && !slices.Contains([]string{"com", "org", "net", "io", "local", "internal"}, parts[1]):
+		return serviceName(parts[1], parts[0])
+	default:
+		return kinds.ObjectName{}
+	}
+}
+
+func projectPod(p *corev1.Pod) *pod { return asPod.Kind.Row(kinds.NewProjector(), p).(*pod) }

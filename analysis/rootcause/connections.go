@@ -1,0 +1,264 @@
+package rootcause
+
+import (
+	"cmp"
+	"context"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"fathom/analysis/needs"
+	"fathom/analysis/network"
+	"fathom/internal/figure"
+	"fathom/internal/logline"
+	"fathom/internal/mask"
+	"fathom/watchers/kinds"
+)
+
+// mostCalls is how many of a container's addresses are traced if its error names none.
+const mostCalls = 8
+
+// calls returns the addresses in the environment and the arguments of the failing container.
+func (in *inquiry) calls(ctx context.Context) []needs.Call {
+	return needs.Calls(ctx, in.reader, in.Pod.Namespace, &corev1.PodSpec{Containers: []corev1.Container{*in.container}})
+}
+
+func (in *inquiry) trace(ctx context.Context, host, port string) network.Trace {
+	in.tracer.ReadAllNamespaces(ctx)
+	return in.tracer.Trace(ctx, in.Pod, host, port)
+}
+
+func (in *inquiry) isOwnAddress(host string) bool {
+	ip, err := netip.ParseAddr(host)
+	return host == "localhost" || host == in.Pod.Status.PodIP || err == nil && (ip.IsLoopback() || ip.IsUnspecified())
+}
+
+// failedConnection follows the address in an error.
+func (in *inquiry) failedConnection(ctx context.Context) Finding {
+	switch {
+	case in.err.Host == "":
+		return in.failingCall(ctx, func(needs.Call) bool { return true })
+	case in.isOwnAddress(in.err.Host):
+		return in.callsItself(ctx)
+	}
+
+	way, origin := in.traceError(ctx)
+	if obstacle, ok := in.explainingObstacle(way); ok {
+		return findingAt(obstacle, origin)
+	}
+
+	found := Finding{Culprit: in.server(way), Why: origin}
+	switch backends := describeBackends(way); {
+	case way.Service.Name == "" && in.err.Class == logline.Lookup:
+		found.Why = sentences(origin, "The name is not that of a Service.")
+	case way.Service.Name == "":
+		found.Why = sentences(origin, in.err.Host+" is not a known Service.")
+	case in.err.Class == logline.Lookup: // clients of different Services have cluster DNS in common
+		found.Culprit = kinds.ObjectName{Kind: "DNS", Name: "cluster"}
+		found.Why = sentences(origin, describe(way.Service)+" exists, so cluster DNS or the way to it fails.")
+	case in.err.Class == logline.Refused && backends != "" && way.Target != "":
+		found.Why = sentences(origin, describe(way.Service)+" leads to targetPort "+way.Target+" of "+backends+", which is ready.")
+		found.Next = "Check that it listens on that port, and not only on loopback."
+	default:
+		found.Why = sentences(origin, describeWay(way))
+	}
+
+	if in.err.Class != logline.Lookup {
+		found.Failing = way.Backends // some of their pods may fail
+	}
+	return found
+}
+
+// traceError also returns a sentence on where the address is set, or "". That may have the port which the error lacks.
+func (in *inquiry) traceError(ctx context.Context) (way network.Trace, origin string) {
+	way = in.trace(ctx, in.err.Host, in.err.Port)
+	defer func() { in.uses = append(append(in.uses, way.Service), way.Backends...) }()
+
+	for _, call := range in.calls(ctx) {
+		isSameServer := call.Host == in.err.Host || call.Service == way.Service
+		if !isSameServer || in.err.Port != "" && call.Port != "" && call.Port != in.err.Port {
+			continue
+		}
+
+		if in.err.Port == "" && call.Port != "" {
+			way = in.trace(ctx, in.err.Host, call.Port)
+		}
+		return way, capitalize(call.String()) + "."
+	}
+
+	service := way.Service.Name + "." + way.Service.Namespace
+	for _, word := range []string{in.err.Host, service + ".svc.cluster.local", service + ".svc", service, way.Service.Name} {
+		if s, ok := in.settingWith(ctx, word); ok && !strings.HasPrefix(word, ".") {
+			return way, word + " is set in " + s.String() + "."
+		}
+	}
+
+	return way, ""
+}
+
+// explainingObstacle returns the first obstacle that would lead to the error.
+func (in *inquiry) explainingObstacle(way network.Trace) (network.Obstacle, bool) {
+	for _, obstacle := range way.Obstacles {
+		var fits bool
+
+		switch in.err.Class {
+		case logline.Lookup:
+			fits = obstacle.OnLookup
+		case logline.Refused: // so the name was resolved, although pg_isready says the same of every failure
+			fits = !obstacle.OnLookup || len(way.Obstacles) == 1
+		default:
+			fits = !obstacle.OnlyIfRefused
+		}
+
+		if fits {
+			return obstacle, true
+		}
+	}
+
+	return network.Obstacle{}, false
+}
+
+func findingAt(o network.Obstacle, origin string) Finding {
+	return Finding{Short: o.Short, Why: sentences(origin, o.Why), Next: o.Fix, Culprit: o.Object, Failing: o.Failing}
+}
+
+// failingCall finds the address that has an obstacle. Without evidence, only another fault counts, and only by its onset.
+func (in *inquiry) failingCall(ctx context.Context, hasEvidence func(needs.Call) bool) (weak Finding) {
+	calls := in.calls(ctx)
+
+	for _, call := range calls[:min(len(calls), mostCalls)] {
+		way := in.trace(ctx, call.Host, call.Port)
+		if way.ToItself {
+			continue
+		}
+		in.uses = append(in.uses, way.Service)
+
+		obstacle, ok := in.explainingObstacle(way)
+		if !ok {
+			continue
+		}
+
+		found := findingAt(obstacle, capitalize(call.String())+".")
+		if hasEvidence(call) {
+			return found
+		}
+		if weak.Why == "" && len(found.Failing) > 0 && !in.err.IsError { // an error of its own speaks against it
+			weak = found
+			weak.NeedsOnset = true
+		}
+	}
+
+	return weak
+}
+
+// unnamedDependency is for a container without a classified error. An init container that does not end waits for what it calls.
+func (in *inquiry) unnamedDependency(ctx context.Context) Finding {
+	if !in.MayBeVictim {
+		return Finding{}
+	}
+
+	return in.failingCall(ctx, func(call needs.Call) bool {
+		words := strings.FieldsFunc(in.err.Line, func(r rune) bool { return strings.ContainsRune(" :/\"'(),", r) })
+		return in.isWaiting() || slices.Contains(words, call.Host)
+	})
+}
+
+// callsItself is for a default such as localhost:5432, which nobody has replaced.
+func (in *inquiry) callsItself(ctx context.Context) Finding {
+	hasNeighbours := len(in.Pod.Spec.Containers) > 1 || in.Pod.Spec.HostNetwork || slices.ContainsFunc(in.Pod.Spec.InitContainers, isSidecar)
+	if in.err.Class != logline.Refused || hasNeighbours || in.Probe != "" {
+		return Finding{}
+	}
+
+	found := Finding{Why: in.err.Host + " is the pod itself, which has no other container."}
+	for _, word := range []string{in.err.Host, "localhost"} {
+		if s, ok := in.settingWith(ctx, word); ok {
+			found.Why, found.Culprit = found.Why+" "+word+" is set in "+s.String()+".", s.source
+			break
+		}
+	}
+
+	return found
+}
+
+func isSidecar(c corev1.Container) bool { return c.RestartPolicy != nil }
+
+// rejectedConnection names both ends of a connection that was made: the server, and the client's credentials or CA.
+func (in *inquiry) rejectedConnection(ctx context.Context) Finding {
+	var found Finding
+
+	if in.err.Host != "" && !in.isOwnAddress(in.err.Host) {
+		way, origin := in.traceError(ctx)
+		found = Finding{Culprit: in.server(way), Why: sentences(origin, describeWay(way))}
+	} else if calls := in.calls(ctx); len(calls) == 1 {
+		way := in.trace(ctx, calls[0].Host, calls[0].Port)
+		in.uses = append(append(in.uses, way.Service), way.Backends...)
+		found = Finding{Culprit: way.Service, Why: capitalize(calls[0].String()) + "."}
+	}
+
+	subject, sources := "Credentials", in.credentials(ctx)
+	if in.err.Class == logline.TLS {
+		subject, sources = "Certificates", in.certificates(ctx)
+	}
+
+	var names []string
+	for _, s := range sources {
+		names, in.uses = append(names, s.String()), append(in.uses, s.source)
+	}
+	if len(names) > 0 {
+		found.Why = sentences(found.Why, subject+" come from "+figure.Some(names, 3)+".")
+	}
+
+	return found
+}
+
+func (in *inquiry) credentials(ctx context.Context) []setting {
+	return slices.DeleteFunc(slices.Clone(in.allSettings(ctx)), func(s setting) bool {
+		return s.source.Kind != "Secret" && !mask.SecretName(s.variable)
+	})
+}
+
+var certificateName = regexp.MustCompile(`(?i)(^|[^a-z])(ca|tls|ssl|certs?|crt|pem)($|[^a-z])`)
+
+func (in *inquiry) certificates(ctx context.Context) []setting {
+	all := slices.DeleteFunc(slices.Clone(in.allSettings(ctx)), func(s setting) bool { return !certificateName.MatchString(s.variable + " " + s.key) })
+	for _, source := range in.mountedSources() {
+		if source.Kind == "Secret" {
+			all = append(all, setting{source: source})
+		}
+	}
+
+	return all
+}
+
+// server returns the Service behind the error's address or, for one outside the cluster, the host.
+func (in *inquiry) server(way network.Trace) kinds.ObjectName {
+	return cmp.Or(way.Service, kinds.ObjectName{Kind: "Host", Name: in.err.Host})
+}
+
+func describe(name kinds.ObjectName) string { return name.Kind + " " + network.Full(name) }
+
+func describeBackends(way network.Trace) string {
+	var names []string
+	for _, backend := range way.Backends {
+		names = append(names, backend.Kind+" "+backend.Name)
+	}
+
+	return figure.Some(names, 2)
+}
+
+func describeWay(way network.Trace) string {
+	switch {
+	case way.Service.Name == "":
+		return ""
+	case len(way.Backends) == 0:
+		return "The server is " + describe(way.Service) + "."
+	default:
+		return "The server is " + describeBackends(way) + ", behind " + describe(way.Service) + "."
+	}
+}
+
+func capitalize(ownWords string) string { return strings.ToUpper(ownWords[:1]) + ownWords[1:] }

@@ -1,0 +1,185 @@
+package logline
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Failure is what the end of a log says about why a program does not work. Its texts are untrusted.
+type Failure struct {
+	Line    string // empty if the log has no message
+	IsError bool   // otherwise Line is only the last message
+	Class   Class
+	Operand
+}
+
+// How many messages are searched for a class.
+const (
+	beforeCause = 5  // a program often logs the error, and then that it gives up
+	beforeEnd   = 12 // a program that keeps trying repeats its error
+)
+
+var (
+	// What a program logged before one of these is not why it crashed.
+	programBug = regexp.MustCompile(`runtime error|NullPointer|OutOfBounds|OutOfMemory|\b(Type|Attribute|Reference|Name|Index|Import|ModuleNotFound)Error`)
+
+	survived = regexp.MustCompile(`(?i)\b(ignor(ed|ing)|continuing|going on|skipping|falling back|using defaults?)\b|: info: `)
+	farewell = regexp.MustCompile(`(?i)^\W*(exiting|exit (status|code) \d+|shutting down|terminated|aborted|bye|done|Node\.js v[\d.]+)?\W*$`)
+)
+
+// FindFailure reads the end of a log, without escape sequences.
+func FindFailure(lines []string) Failure {
+	var messages []int
+	for i, line := range lines {
+		if !IsContinuation(line) && !aftermath.MatchString(line) && !farewell.MatchString(line) {
+			messages = append(messages, i)
+		}
+	}
+
+	cause := FindCause(lines)
+	if cause >= 0 && cause < len(lines)-1 && survived.MatchString(lines[cause]) {
+		cause = -1
+	}
+	nearby := nearbyMessages(lines, messages, cause)
+
+	best := -1
+	for _, i := range nearby {
+		class, _ := classOf(lines[i])
+		if class != "" && class != Unavailable {
+			best = i
+			break
+		}
+		if class == Unavailable && best < 0 { // another line may say how
+			best = i
+		}
+	}
+
+	switch {
+	case best >= 0:
+		return describeFailure(lines, best, nearby)
+	case cause >= 0:
+		return Classify(lines[cause])
+	case len(messages) > 0:
+		return Failure{Line: strings.TrimSpace(lines[messages[len(messages)-1]])}
+	default:
+		return Failure{}
+	}
+}
+
+// nearbyMessages returns the lines that may have the error: the cause, and then those around it from the last to the first.
+func nearbyMessages(lines []string, messages []int, cause int) (nearby []int) {
+	first := len(messages) - beforeEnd
+	if cause >= 0 {
+		if nearby = append(nearby, cause); programBug.MatchString(lines[cause]) {
+			return nearby
+		}
+
+		position, _ := slices.BinarySearch(messages, cause)
+		first = position - beforeCause
+	}
+
+	for _, i := range slices.Backward(messages[max(first, 0):]) {
+		level := levelOfRecord(lines[i])
+		isRoutine := level != Unknown && level < Warn
+
+		if i != cause && !isRoutine && !survived.MatchString(lines[i]) {
+			nearby = append(nearby, i)
+		}
+	}
+
+	return nearby
+}
+
+// describeFailure takes the operand from another line if need be: Java's innermost exception has no address, and
+// Python's YAML error has its file on the next line.
+func describeFailure(lines []string, best int, nearby []int) Failure {
+	failure := Classify(lines[best])
+
+	for _, i := range append(nearby, min(best+1, len(lines)-1)) {
+		if failure.Operand != (Operand{}) {
+			break
+		}
+
+		class, at := classOf(lines[i])
+		continues := i == best+1 && class == "" && !stackFrame.MatchString(lines[i])
+		announces := failure.Class.IsConnection() && (class == Unavailable || i < best && strings.Contains(strings.ToLower(lines[i]), "connecting to"))
+
+		if class == failure.Class || announces || continues {
+			failure.Operand = findOperand(lines[i], failure.Class, at)
+		}
+	}
+
+	return failure
+}
+
+var stackFrame = regexp.MustCompile(`^\s*(at |File "|Usage)`)
+
+// Classify reads a line that is known to be an error.
+func Classify(line string) Failure {
+	line = strings.TrimSpace(line)
+	message := errorField(line)
+	class, at := classOf(message)
+
+	operand := findOperand(message, class, at)
+	if operand == (Operand{}) && class.IsConnection() { // a structured line may have the address in a field of its own
+		operand = findOperand(line, class, nil)
+	}
+
+	return Failure{Line: line, IsError: true, Class: class, Operand: operand}
+}
+
+// errorField returns the field of a structured line that has the error, or else the line.
+func errorField(line string) string {
+	record, ok := Parse(line)
+	if !ok {
+		return line
+	}
+
+	want, _ := classOf(line)
+	for _, field := range record.Fields {
+		class, _ := classOf(field.Value)
+		if class == want && (class != "" || field.Key == "err" || field.Key == "error") {
+			return field.Value
+		}
+	}
+
+	if class, _ := classOf(record.Message); class == want && record.Message != "" {
+		return record.Message
+	}
+	return line
+}
+
+// preamble is what programs put before a message: times, levels, process IDs, and the packages of an exception.
+var preamble = regexp.MustCompile(`^(?:\d+:[CMSX] \d+ \w+ \d+ [\d:.]+ [#*] |[\d/.:,TZ+-]{8,} |(?:UTC|GMT) |\[[^\]]{1,40}\]:? |\d+#\d+: |\*\d+ |` +
+	`(?i:error|fatal|log|warn|warning|critical):? +|Exception in thread "[^"]*" |Caused by: |\w+: error: |` +
+	`connection to server at .*? failed: |(?:[a-z]\w*\.)+\w+(?:Error|Exception): )+`)
+
+// Gist returns the error in a few words, without what differs between two runs.
+func (f Failure) Gist() string {
+	switch target := f.Address(); {
+	case f.Class == Lookup && f.Host != "":
+		return "cannot resolve " + f.Host
+	case f.Class == Refused && f.Host != "":
+		return "connection to " + target + " refused"
+	case f.Class == Timeout && f.Host != "":
+		return "no answer from " + target
+	case f.Class == AddressInUse && f.Port != "":
+		return "port " + f.Port + " in use"
+	case f.Class.IsFile() && f.Path != "":
+		return fileGists[f.Class] + f.Path
+	}
+
+	return f.Message()
+}
+
+// Message returns the line without its time, its level and its other fields.
+func (f Failure) Message() string {
+	message := errorField(f.Line)
+	if rest := preamble.ReplaceAllString(message, ""); strings.Contains(rest, " ") {
+		return rest
+	}
+	return message
+}
+
+var fileGists = map[Class]string{NoSuchFile: "no such file: ", Permission: "permission denied: ", ReadOnly: "read-only: ", NoSpace: "no space for "}

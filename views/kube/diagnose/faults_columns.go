@@ -1,0 +1,133 @@
+package diagnose
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"fathom/analysis/incidents"
+	"fathom/internal/figure"
+	"fathom/internal/finding"
+	"fathom/theme"
+	"fathom/views"
+	"fathom/views/kube"
+	"fathom/views/list"
+	"fathom/watchers/feed"
+)
+
+// faultColumns has the short form on screen. The cause and the sentences are for the wide layout and for print.
+func faultColumns(env *views.Env) []list.Column {
+	type E = *incidents.Entry
+
+	return []list.Column{
+		summaryColumn(&env.Incidents),
+		kube.CauseColumn().Beside(),
+		kube.NamespaceColumn(),
+		shortKindColumn(),
+		objectColumn().WithWidth(16).WithMax(32),
+		affectedColumn(),
+		sinceColumn(env.AsOf),
+		whyColumn(),
+		list.When("READ", "readAt", func(e E) time.Time { return e.ReadAt }).OnlyWide(),
+		textField("level", func(e E) string { return faultLevels[e.Severity] }),
+		kube.VerdictField(func(e E) finding.Verdict { return e.Verdict }),
+		textField("pod", func(e E) string { return e.Pod }),
+		textField("evidence", E.Evidence),
+		textField("causedBy", func(e E) string { return incidents.Describe(e.CausedBy) }),
+		textField("suspect", func(e E) string { return e.Suspect }),
+	}
+}
+
+// faultLevels are the words for the severities in JSON.
+var faultLevels = [...]string{finding.Info: "minor", finding.Warning: "partial", finding.Critical: "down"}
+
+func textField(key string, text func(*incidents.Entry) string) list.Column {
+	return list.Data(key, func(e *incidents.Entry) any { return text(e) })
+}
+
+func summaryColumn(engine *incidents.Engine) list.Column {
+	const deepest = 4
+
+	column := list.Styled("PROBLEM", "summary", func(e *incidents.Entry) (string, theme.Style) {
+		text := e.Summary
+		if e.Depth > 0 {
+			text = strings.Repeat("  ", min(e.Depth, deepest)) + "from " + e.CausedBy.Name + ": " + text
+		}
+
+		if engine.Muted().Has(e) {
+			return "(muted) " + text, theme.Dim
+		}
+		return text, views.VerdictStyle(e.Verdict)
+	})
+
+	column.Printed = list.Of(func(e *incidents.Entry) string { return e.Summary })
+	column.Value, column.SortKey = nil, kube.CauseColumn().SortKey
+
+	return column.Flex().WithMin(34).WithPriority(0).Rules().OnScreen()
+}
+
+var shortKinds = map[string]string{
+	"PersistentVolumeClaim": "PVC", "PersistentVolume": "PV", "PodDisruptionBudget": "PDB", "HorizontalPodAutoscaler": "HPA",
+	"VirtualMachine": "VM", "CustomResourceDefinition": "CRD",
+}
+
+func shortKindColumn() list.Column {
+	column := kindColumn(func(e *incidents.Entry) string { return e.Of.Kind }).WithPriority(3).WithMax(16)
+	column.Drawn = list.Of(func(e *incidents.Entry) string { return cmp.Or(shortKinds[e.Of.Kind], e.Of.Kind) })
+
+	return column
+}
+
+// affectedColumn marks the incidents that have victims to unfold.
+func affectedColumn() list.Column {
+	column := list.Number("AFFECTS", "affected", func(e *incidents.Entry) int64 { return int64(e.Affected) })
+	column.Drawn = list.Of(func(e *incidents.Entry) string {
+		switch {
+		case e.Depth > 0 || e.Affected == 0:
+			return ""
+		case e.Victims > 0:
+			return "+ " + figure.Count(e.Affected)
+		default:
+			return figure.Count(e.Affected)
+		}
+	})
+
+	return column.WithPriority(1).OnScreen()
+}
+
+// whyColumn shows all sentences. In JSON, the evidence and the suspect are fields of their own.
+func whyColumn() list.Column {
+	column := list.Word("WHY", "why", (*incidents.Entry).Sentences).WithPriority(0).Flex().WithMin(32).Long().Beside()
+	column.Value = textField("why", (*incidents.Entry).Reason).Value
+
+	return column
+}
+
+// describeEntry is for the lines below the list.
+func describeEntry(row feed.Row) list.Whole {
+	e := row.(*incidents.Entry)
+	return list.Whole{Title: incidents.Describe(e.ObjectName()) + ": " + e.Cause, Text: e.Sentences()}
+}
+
+// newFaultAge is how long a fault is marked as new.
+const newFaultAge = 5 * time.Minute
+
+// sinceColumn marks new faults on screen. Printed tables have the plain age.
+func sinceColumn(asOf func() time.Time) list.Column {
+	column := list.SinceColumn().WithWidth(len("4m59s (new)"))
+	age := column.Cell
+
+	column.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
+		text, style := age(r, now)
+		if now.Sub(r.(*incidents.Entry).Since) < newFaultAge {
+			return text + " (new)", theme.Warn // comparisons in filters ignore what is in parentheses
+		}
+		return text, style
+	}
+	column.Printed = func(r feed.Row) string {
+		text, _ := age(r, asOf())
+		return text
+	}
+
+	return column
+}

@@ -1,0 +1,159 @@
+package diagnose
+
+import (
+	"fmt"
+	"strings"
+
+	tea "charm.land/bubbletea/v2"
+
+	"fathom/analysis/incidents"
+	"fathom/internal/figure"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/views/list"
+	"fathom/watchers/feed"
+)
+
+// fold decides which entries of the incidents have a row.
+type fold struct {
+	unfolded bool // by the user, or for print
+
+	hiding bool
+	muted  incidents.Muted
+	count  *feed.Feed // of the muted incidents; nil while the pane is closed, or nothing was ever muted
+}
+
+// showsAll reports whether victims and muted incidents have rows. A filter and a drill-down have to find them.
+func (p *faultList) showsAll() bool {
+	return p.fold.unfolded || p.drillDown != nil || p.IsFiltered()
+}
+
+func (p *faultList) applyFold() {
+	muted, hiding := p.Env.Incidents.Muted(), !p.showsAll()
+	if muted == p.fold.muted && hiding == p.fold.hiding {
+		return
+	}
+
+	p.fold.muted, p.fold.hiding = muted, hiding
+	p.Opened.Where = p.drillDown
+	if hiding {
+		p.Opened.Where = &pane.Where{Match: list.Of(func(e *incidents.Entry) bool { return e.Depth == 0 && !muted.Has(e) })}
+	}
+
+	p.Reopen()
+	p.countMuted()
+}
+
+func (p *faultList) countMuted() {
+	if p.fold.count != nil {
+		p.fold.count.Close()
+		p.fold.count = nil
+	}
+
+	if muted := p.fold.muted; p.Search != nil && muted != (incidents.Muted{}) {
+		p.fold.count = p.Search.Feed(feed.Query{Match: list.Of(func(e *incidents.Entry) bool { return e.Depth == 0 && muted.Has(e) })})
+	}
+}
+
+func (p *faultList) mutedCount() int {
+	if p.fold.count == nil {
+		return 0
+	}
+
+	return p.fold.count.Snapshot().Len()
+}
+
+func (p *faultList) toggleFold() tea.Cmd {
+	if p.drillDown != nil || p.IsFiltered() {
+		return views.Toast("a filtered list always shows victims and muted incidents", false)
+	}
+
+	p.fold.unfolded = !p.fold.unfolded
+	p.Sync()
+
+	return nil
+}
+
+func (p *faultList) toggleMute() tea.Cmd {
+	return list.WithOne(p.Pane, func(e *incidents.Entry) tea.Cmd {
+		p.Env.Incidents.ToggleMute(e)
+		p.Sync()
+
+		if p.fold.muted.Has(e) {
+			return views.Toast("muted until its cause changes; unfold the list to see it", false)
+		}
+		return views.Toast("unmuted", false)
+	})
+}
+
+// describeUnread returns "" if every log that may explain a fault was read.
+func (p *faultList) describeUnread() string {
+	view, ok := p.Search.(*incidents.View)
+	if !ok || view.UnreadLogs() == 0 || p.State().Phase != feed.Live || p.State().Doing != "" {
+		return ""
+	}
+
+	return fmt.Sprintf("Logs of %s not read.", figure.Plural(view.UnreadLogs(), "failing pod"))
+}
+
+// describeState returns the line above the rows, or "".
+func (p *faultList) describeState() string {
+	var notes []string
+	if n := p.mutedCount(); n > 0 {
+		notes = append(notes, figure.Plural(n, "incident")+" muted.")
+	}
+	if unread := p.describeUnread(); unread != "" {
+		notes = append(notes, unread)
+	}
+
+	return strings.TrimSpace(strings.Join(append(notes, p.volumeDoubt()), " "))
+}
+
+func (p *faultList) volumeDoubt() string {
+	if view, ok := p.Search.(*incidents.View); ok {
+		return view.VolumeDoubt()
+	}
+
+	return ""
+}
+
+// Open implements Pane.
+func (p *faultList) Open() {
+	p.applyFold()
+	p.mixed.Open()
+	p.countMuted()
+}
+
+// Close implements Pane.
+func (p *faultList) Close() {
+	p.mixed.Close()
+	p.countMuted()
+}
+
+// Ref implements Pane. The fold is not a drill-down, so it is left out.
+func (p *faultList) Ref() pane.Ref {
+	ref := p.mixed.Ref()
+	ref.Where = p.drillDown
+
+	return ref
+}
+
+// State implements Pane. While the rows are those of an earlier visit, it says how old they are.
+func (p *faultList) State() feed.State {
+	state := p.mixed.State()
+	isRefreshing := state.Loading() || state.Phase == feed.Live && state.Doing != ""
+
+	if view, ok := p.Search.(*incidents.View); ok && isRefreshing && !view.Since.IsZero() {
+		state.Doing = "as of " + figure.Age(max(0, p.Env.Now().Sub(view.Since))) + " ago, refreshing"
+	}
+
+	return state
+}
+
+// Print implements views.Printer. Scripts get every fault.
+func (p *faultList) Print(wide bool) (views.Printed, bool, error) {
+	p.fold.unfolded = true
+	p.Sync()
+
+	return p.mixed.Print(wide)
+}

@@ -1,0 +1,56 @@
+package preview
+
+import (
+	"context"
+
+	"fathom/analysis/incidents"
+	"fathom/theme"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/views/kube"
+	"fathom/watchers/kinds"
+)
+
+// diagnosis is what lies behind the object's fault.
+type diagnosis struct {
+	chain  incidents.Chain
+	before before
+}
+
+func diagnose(ctx context.Context, env *views.Env, a *about, o pane.Object) diagnosis {
+	d := diagnosis{chain: env.Incidents.Follow(ctx, kube.Diagnosed(env), a.fault)}
+
+	_, isWorkload := a.row.(*kinds.WorkloadRow)
+	if _, isPod := a.row.(*kinds.PodRow); (isWorkload || isPod) && !a.verdict.Since.IsZero() {
+		d.before = whatHappened(ctx, env, a, o, d.chain.Dependencies)
+	}
+
+	return d
+}
+
+// tell continues the verdict with the evidence for each link, from the symptom to the cause, and ends with the next step.
+// The object's own log is shown apart.
+func (d diagnosis) tell(t *sheet) {
+	const indent = 2
+
+	links := d.chain.Links
+	if len(links) == 0 {
+		return
+	}
+
+	t.say(0, theme.Default, "", theme.Default, links[0].Setting)
+	d.before.tell(t)
+
+	for _, cause := range links[1:] {
+		t.say(0, views.VerdictStyle(cause.Verdict), "Cause: "+incidents.Describe(cause.ObjectName()), theme.Default, ": "+cause.Why)
+
+		if cause.Log != "" {
+			t.say(indent, theme.Dim, "Log: ", theme.Default, cause.Log)
+		}
+		t.say(indent, theme.Default, "", theme.Default, kube.JoinWith(cause.Setting, " ", cause.Suspect))
+	}
+
+	if step := links[len(links)-1].Step; step != "" {
+		t.say(0, theme.Strong, "Next: ", theme.Default, step)
+	}
+}
