@@ -26,7 +26,8 @@ func (j *Judge) job(id kinds.ObjectName, job *kinds.JobRow, now time.Time) *Faul
 	if job.Status == "Failed" {
 		if strings.Contains(job.Problem, "deadline") {
 			why := fmt.Sprintf("DeadlineExceeded: the Job ran longer than activeDeadlineSeconds (%d).", job.DeadlineSeconds)
-			return j.fault(job, jobResource, finding.Critical, &Reason{Cause: "job failed", Why: why, Since: job.Finished})
+			short := fmt.Sprintf("activeDeadlineSeconds %d exceeded", job.DeadlineSeconds)
+			return j.fault(job, jobResource, finding.Critical, &Reason{Cause: "job failed", Short: short, Why: why, Since: job.Finished})
 		}
 		if groups := append(j.failed(pods, time.Time{}, now), j.faulty(pods, now)...); len(groups) > 0 {
 			why := groups[0].and(Reason{Why: "The Job stopped retrying after " + failures + "."})

@@ -79,6 +79,7 @@ func (p PendingClaim) noProvisioner() string {
 
 func (p PendingClaim) blame(x *suspect, rest string) {
 	x.saw = *lacksVolume("PVC "+p.Claim.Name, rest)
+	x.saw.Short = "PVC unbound" + rest
 	x.saw.Since = p.Claim.CreationTimestamp.Time
 }
 

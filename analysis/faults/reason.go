@@ -95,7 +95,7 @@ func (r Reason) fault(m kinds.Meta, of kinds.Resource, s finding.Severity) *Faul
 
 func (f *Fault) setReason(r Reason, s finding.Severity) {
 	f.reason, f.Verdict, f.Protected, f.Culprit = r, r.verdict(s), r.protected, r.Culprit
-	f.Short = cmp.Or(r.Short, strings.TrimSuffix(r.Why, "."))
+	f.Short = strings.TrimSuffix(cmp.Or(r.Short, r.Why), ".")
 }
 
 // restated returns a copy of the fault with another reason. It keeps its start.

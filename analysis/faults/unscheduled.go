@@ -36,7 +36,12 @@ func (j *Judge) unscheduled(p *kinds.PodRow, now time.Time) *Reason {
 	}
 
 	rejections := j.explainRejections(p, now)
-	return &Reason{Cause: NoNodeFits, Short: rejections.Short, Why: rejections.Sentence}
+	why := &Reason{Cause: NoNodeFits, Short: rejections.Short, Why: rejections.Sentence}
+	if rejections.Selector != "" {
+		why.Culprit = kinds.ObjectName{Kind: "NodeSelector", Name: rejections.Selector}
+	}
+
+	return why
 }
 
 func (j *Judge) explainRejections(p *kinds.PodRow, now time.Time) schedule.Explanation {

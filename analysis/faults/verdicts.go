@@ -212,7 +212,7 @@ func (v *Verdicts) withLatestJob(own *Fault) *Fault {
 	}
 
 	why := own.reason.and(job.reason)
-	why.Culprit = job.ObjectName()
+	why.Short, why.Culprit = "new Jobs are skipped", job.ObjectName()
 
 	out := own.restated(why, max(own.Severity, job.Severity))
 	out.PodRow = job.PodRow

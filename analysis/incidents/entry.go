@@ -10,6 +10,8 @@ import (
 
 	"fathom/analysis/faults"
 	"fathom/analysis/network"
+	"fathom/internal/finding"
+	"fathom/internal/logline"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -36,6 +38,8 @@ type Diagnosis struct {
 	Depth    int // 0 for the entry that stands for the incident
 	Victims  int // the entries beneath it
 	Affected int // workloads, with those of its victims
+	// Worst is the highest severity among it and its victims.
+	Worst finding.Severity
 	// Order puts the worst incident first, and each victim after its cause. It holds across clusters.
 	Order feed.SortKey
 	// Incident is the same for all its entries, and changes with its cause.
@@ -46,6 +50,9 @@ type Diagnosis struct {
 func (e *Entry) Same(other *Entry) bool {
 	return e.Diagnosis == other.Diagnosis && e.Fault.Same(other.Fault)
 }
+
+// Impact is the verdict that decides its colour: a harmless-looking policy may have taken workloads down.
+func (e *Entry) Impact() finding.Verdict { return finding.Faulty(finding.Finding{Severity: e.Worst}) }
 
 // Reason returns the verdict's reason, and for a victim its cause.
 func (e *Entry) Reason() string { return sentences(e.Why, e.Because) }
@@ -97,6 +104,7 @@ func (m *member) describe() {
 	switch {
 	case found.Short != "" && m.cause == nil:
 		m.Summary = found.Short
+	case found.state == "" && found.Error.Class == logline.NoSuchFile && found.Why == "": // a web server logs each 404
 	case m.Log != "" && found.Error.IsError:
 		m.Summary = cmp.Or(found.state, m.Cause) + ": " + found.gist
 	case m.Log != "":

@@ -37,7 +37,7 @@ type examination struct {
 	at time.Time // of the wall clock
 
 	state         string // of the container: "exit 1"
-	gist          string // of the error
+	gist, wording string // of the error
 	repeatsStatus bool   // the termination message has the same line
 	lacksLog      bool   // reading it has failed
 	suspect       string
@@ -89,6 +89,8 @@ func (r *round) examine(ctx context.Context, f *faults.Fault) *examination {
 	}
 
 	x.gist, x.suspect, x.at = shorten(x.Error.Gist()), r.findSuspect(ctx, f, x), time.Now()
+	x.wording = wordingOf(x.gist)
+
 	return x
 }
 

@@ -126,7 +126,15 @@ type bond struct {
 	dependency kinds.ObjectName
 }
 
-var numbers = regexp.MustCompile(`\d+`)
+var (
+	numbers  = regexp.MustCompile(`\d+`)
+	wrappers = regexp.MustCompile(`^.*(?:Error|Exception|failed): (.* .*)$`)
+)
+
+// wordingOf returns an error without the numbers in it, and without what each program puts before it.
+func wordingOf(gist string) string {
+	return numbers.ReplaceAllString(wrappers.ReplaceAllString(gist, "$1"), "0")
+}
 
 func (m *member) bonds() (all []bond) {
 	add := func(topic string, dependencies ...kinds.ObjectName) {
@@ -152,8 +160,8 @@ func (m *member) bonds() (all []bond) {
 	}
 
 	// Where the error was not traced to one dependency, it has to be the same in its wording too.
-	if m.found.Error.IsError {
-		add(numbers.ReplaceAllString(m.found.gist, "0"), m.found.Uses...)
+	if m.found.Error.IsError && !m.found.Error.IsBug() {
+		add(m.found.wording, m.found.Uses...)
 	}
 
 	return all

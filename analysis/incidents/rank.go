@@ -94,6 +94,7 @@ func (m *member) countAffected() {
 	m.Victims = -1
 	m.walk(func(part *member) {
 		m.Victims++
+		m.Worst = max(m.Worst, part.Severity)
 		workloads = append(workloads, part.Affects...)
 
 		switch part.Row.(type) {

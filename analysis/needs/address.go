@@ -20,7 +20,7 @@ const longestAddress = 512
 // address is a host that may be a Service. It has nothing else of the value, which may contain credentials.
 type address struct {
 	host, port string
-	usualPort  string // of its scheme
+	scheme     string
 	service    kinds.ObjectName
 	qualified  bool // by ".svc", so that it can only be a Service
 
@@ -75,7 +75,7 @@ func parseAddresses(variable, value string) (all []address) {
 		}
 
 		a, ok := parseHost(match[1])
-		a.port, a.usualPort = match[2], usualPorts[scheme]
+		a.port, a.scheme = match[2], scheme
 
 		isDialled := networkSchemes.Has(scheme) || scheme == "" && (hostWords.Has(lastWord) || a.port != "" && endpointWords.Has(lastWord))
 		if ok && (a.qualified || isDialled) {

@@ -17,6 +17,7 @@ import (
 type Call struct {
 	Service    kinds.ObjectName // without a name if the host is an IP address that is not known
 	Host, Port string           // the port may be empty
+	Scheme     string           // of a URL
 	Source     string           // "environment variable DB_HOST"
 }
 
@@ -26,7 +27,7 @@ func (c Call) String() string {
 }
 
 func (a address) call() Call {
-	return Call{Service: a.service, Host: a.host, Port: cmp.Or(a.port, a.usualPort), Source: a.source}
+	return Call{Service: a.service, Host: a.host, Port: cmp.Or(a.port, usualPorts[a.scheme]), Scheme: a.scheme, Source: a.source}
 }
 
 // Calls returns the addresses of a pod. Their Services need not exist.

@@ -17,13 +17,14 @@ type Trace struct {
 	Service   kinds.ObjectName   // zero if the host is none that exists
 	Backends  []kinds.ObjectName // the workloads behind it
 	Target    string             // the port at their pods, if it is known
+	Pod       string             // one of theirs
 	ToItself  bool
 	Obstacles []Obstacle // in the order in which a connection meets them
 }
 
 // Obstacle is a hop that stops a connection, or probably does.
 type Obstacle struct {
-	Object          kinds.ObjectName // what has to be changed; zero if that is the client
+	Object          kinds.ObjectName // what has to be changed; may be zero
 	Short, Why, Fix string
 	// Failing are the objects whose own fault, if they have one, is behind the obstacle.
 	Failing []kinds.ObjectName
@@ -104,7 +105,12 @@ func (t *Tracer) bestHops(client *pod, s *service, to Target) (best []*Hop) {
 }
 
 func (t *Tracer) describeService(s *service, client *pod, to Target) Trace {
-	way := Trace{Service: s.name(), ToItself: s.selects(client), Backends: workloadsOf(only(t.cluster().pods[s.Namespace], s.selects))}
+	selected := only(t.cluster().pods[s.Namespace], s.selects)
+
+	way := Trace{Service: s.name(), ToItself: s.selects(client), Backends: workloadsOf(selected)}
+	if len(selected) > 0 {
+		way.Pod = slices.MinFunc(selected, compareClients).Name
+	}
 
 	if port, has := s.servicePort(to); has && !s.headless() && len(s.targetsFor(to)) == 1 {
 		way.Target = port.TargetPort.String()
@@ -180,7 +186,7 @@ func (t *Tracer) unresolved(o Obstacle, client *pod, s *service, host string) (_
 	case isAbsent:
 		o.Object, o.Short = meant, "no Service "+either(meant.Namespace == client.Namespace, meant.Name, Full(meant))
 	case usesOtherResolver:
-		o.Object, o.Short, o.IsSetting = kinds.ObjectName{}, "dnsPolicy bypasses cluster DNS: "+host, true
+		o.Object, o.Short, o.IsSetting = client.BelongsTo(), "dnsPolicy bypasses cluster DNS: "+host, true
 	case s == nil && meant.Name != "":
 		return o, false // the Services were not read
 	case o.Object.Kind == "Service":

@@ -160,7 +160,10 @@ func (c *cluster) meant(p *pod, name string, l lookup) string {
 	}
 	slices.Sort(same)
 	slices.Sort(near)
+	renamed := only(near, func(other string) bool { return strings.Contains(other, parts[0]) })
 	switch {
+	case len(renamed) > 0: // more likely than a namesake that may be another team's
+		return "Namespace " + namespace + " has " + figure.Some(renamed, 5) + "."
 	case len(same) > 0:
 		return "Use " + strings.Join(same[:min(3, len(same))], " or ") + "."
 	case len(near) > 0:

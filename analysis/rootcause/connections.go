@@ -40,7 +40,7 @@ func (in *inquiry) isOwnAddress(host string) bool {
 func (in *inquiry) failedConnection(ctx context.Context) Finding {
 	switch {
 	case in.err.Host == "":
-		return in.failingCall(ctx, func(needs.Call) bool { return true })
+		return in.unnamedServer(ctx)
 	case in.isOwnAddress(in.err.Host):
 		return in.callsItself(ctx)
 	}
@@ -61,6 +61,7 @@ func (in *inquiry) failedConnection(ctx context.Context) Finding {
 		found.Why = sentences(origin, describe(way.Service)+" exists, so cluster DNS or the way to it fails.")
 	case in.err.Class == logline.Refused && backends != "" && way.Target != "":
 		found.Why = sentences(origin, describe(way.Service)+" leads to targetPort "+way.Target+" of "+backends+", which is ready.")
+		found.Why = sentences(found.Why, in.describeAtServer(ctx, way, "127.0.0.1", "localhost"))
 		found.Next = "Check that it listens on that port, and not only on loopback."
 	default:
 		found.Why = sentences(origin, describeWay(way))
@@ -69,6 +70,22 @@ func (in *inquiry) failedConnection(ctx context.Context) Finding {
 	if in.err.Class != logline.Lookup {
 		found.Failing = way.Backends // some of their pods may fail
 	}
+	return found
+}
+
+// unnamedServer is for an error without an address. If nothing is in the way, only a single candidate is worth naming.
+func (in *inquiry) unnamedServer(ctx context.Context) Finding {
+	found := in.failingCall(ctx, func(needs.Call) bool { return true })
+	if found.Why != "" || in.err.Class == logline.Lookup {
+		return found
+	}
+
+	if callees := in.callees(ctx); len(callees) == 1 {
+		only := callees[0]
+		in.uses = append(in.uses, only.way.Backends...)
+		found = Finding{Culprit: only.way.Service, Why: sentences(only.asGuess(), describeWay(only.way))}
+	}
+
 	return found
 }
 
@@ -189,19 +206,21 @@ func isSidecar(c corev1.Container) bool { return c.RestartPolicy != nil }
 // rejectedConnection names both ends of a connection that was made: the server, and the client's credentials or CA.
 func (in *inquiry) rejectedConnection(ctx context.Context) Finding {
 	var found Finding
+	var way network.Trace
 
 	if in.err.Host != "" && !in.isOwnAddress(in.err.Host) {
-		way, origin := in.traceError(ctx)
-		found = Finding{Culprit: in.server(way), Why: sentences(origin, describeWay(way))}
-	} else if calls := in.calls(ctx); len(calls) == 1 {
-		way := in.trace(ctx, calls[0].Host, calls[0].Port)
-		in.uses = append(append(in.uses, way.Service), way.Backends...)
-		found = Finding{Culprit: way.Service, Why: capitalize(calls[0].String()) + "."}
+		way, found.Why = in.traceError(ctx)
+		found.Culprit = in.server(way)
+	} else if callees := in.callees(ctx); len(callees) == 1 {
+		way, found.Why = callees[0].way, callees[0].asGuess()
+		found.Culprit, in.uses = way.Service, append(in.uses, way.Backends...)
 	}
+	found.Why = sentences(found.Why, describeWay(way))
 
 	subject, sources := "Credentials", in.credentials(ctx)
 	if in.err.Class == logline.TLS {
-		subject, sources = "Certificates", in.certificates(ctx)
+		subject, sources = "The client's certificates", in.certificates(ctx)
+		found.Why = sentences(found.Why, in.serverSecrets(ctx, way))
 	}
 
 	var names []string

@@ -96,14 +96,12 @@ func (in *inquiry) unmanagedSource(ctx context.Context, v *corev1.Volume) (sourc
 	hostPath, nfs, of := v.HostPath, v.NFS, ""
 
 	if v.PersistentVolumeClaim != nil {
-		var pvc corev1.PersistentVolumeClaim
-		var pv corev1.PersistentVolume
-		if !in.get(ctx, core("persistentvolumeclaims"), in.Pod.Namespace, v.PersistentVolumeClaim.ClaimName, &pvc) ||
-			!in.get(ctx, core("persistentvolumes"), "", pvc.Spec.VolumeName, &pv) {
+		pv := in.boundVolume(ctx, v)
+		if pv == nil {
 			return "", false
 		}
 		if pv.Spec.CSI != nil {
-			return in.unmanagedByDriver(ctx, &pv)
+			return in.unmanagedByDriver(ctx, pv)
 		}
 
 		hostPath, nfs, of = pv.Spec.HostPath, pv.Spec.NFS, " of PersistentVolume "+pv.Name

@@ -1,7 +1,6 @@
 package rootcause
 
 import (
-	"cmp"
 	"path"
 	"slices"
 	"strings"
@@ -116,5 +115,5 @@ func (in *inquiry) describeVolume(p place) string {
 		source = "hostPath " + v.HostPath.Path
 	}
 
-	return "volume " + p.volume.Name + " (" + cmp.Or(source, "mounted at "+p.mount.MountPath) + ")"
+	return strings.TrimSuffix("volume "+p.volume.Name+" ("+source+")", " ()")
 }

@@ -79,6 +79,8 @@ func onError(find func(*inquiry, context.Context) Finding, classes ...logline.Cl
 var rules = []rule{
 	{find: (*inquiry).outdatedRevision},
 	{find: (*inquiry).hostPortOfOldPod},
+	{find: (*inquiry).pinnedVolume},
+	{find: (*inquiry).missingSubPath},
 	{find: (*inquiry).lingeringSidecar},
 	{find: (*inquiry).defaultedMemoryLimit},
 	{find: (*inquiry).serviceLink},
@@ -91,10 +93,12 @@ var rules = []rule{
 	onError((*inquiry).missingFile, logline.NoSuchFile),
 	onError((*inquiry).fullVolume, logline.NoSpace),
 	onError((*inquiry).takenPort, logline.AddressInUse),
+	onError((*inquiry).proxiedCall, logline.Unavailable, logline.Forbidden),
 	onError((*inquiry).failedConnection, logline.Lookup, logline.Refused, logline.Timeout, logline.Unavailable),
 	onError((*inquiry).rejectedConnection, logline.TLS, logline.Authentication, logline.Forbidden),
 	{find: (*inquiry).wrongFile},
 	onError((*inquiry).wrongSetting, logline.Configuration, logline.NoSuchFile, ""),
+	onError((*inquiry).serverSetting, ""),
 	onError((*inquiry).unnamedDependency, ""),
 }
 

@@ -41,7 +41,7 @@ func (s setting) String() string {
 	case s.source.Name != "":
 		return from
 	default:
-		return "the container's arguments"
+		return "the container's command or args"
 	}
 }
 
@@ -145,11 +145,14 @@ func (in *inquiry) settingWith(ctx context.Context, word string) (found setting,
 	return found, false
 }
 
-// wrongFile traces the path in an error to the ConfigMap or Secret that provides it.
+// wrongFile traces the path in an error to the volume that provides it.
 func (in *inquiry) wrongFile(context.Context) Finding {
 	place := in.placeOf(in.err.Path)
-	if !in.err.IsError || len(place.sources) != 1 || in.err.Class.IsFile() {
+	if !in.err.IsError || place.volume == nil || in.err.Class.IsFile() {
 		return Finding{}
+	}
+	if len(place.sources) != 1 {
+		return Finding{Culprit: in.provider(place), Why: in.err.Path + " is on " + in.describeVolume(place) + ", mounted at " + place.mount.MountPath + "."}
 	}
 
 	source := place.sources[0]
@@ -166,9 +169,18 @@ var (
 	rejectedWord = regexp.MustCompile(`["'‘]([^"'’\\]{2,80})\\*["'’]|(?:^|\s)(--?[a-zA-Z][\w.-]+)`)
 )
 
+// quotedWords returns the last first, because a value follows its name.
+func quotedWords(message string) (words []string) {
+	for _, match := range slices.Backward(rejectedWord.FindAllStringSubmatch(message, -1)) {
+		words = append(words, cmp.Or(match[1], strings.TrimLeft(match[2], "-")))
+	}
+
+	return words
+}
+
 // wrongSetting traces the variable, the value or the file name in an error to where it is set.
 func (in *inquiry) wrongSetting(ctx context.Context) Finding {
-	if !in.err.IsError {
+	if !in.err.IsError || in.err.IsBug() {
 		return Finding{}
 	}
 
@@ -186,12 +198,7 @@ func (in *inquiry) wrongSetting(ctx context.Context) Finding {
 		}
 	}
 
-	words := []string{in.err.Path}
-	for _, match := range slices.Backward(rejectedWord.FindAllStringSubmatch(message, -1)) { // a value follows its name
-		words = append(words, cmp.Or(match[1], strings.TrimLeft(match[2], "-")))
-	}
-
-	for _, word := range words {
+	for _, word := range append([]string{in.err.Path}, quotedWords(message)...) {
 		if s, ok := in.settingWith(ctx, word); ok && (in.err.Class != "" || s.variable != "") {
 			return blame(s, `"`+word+`" is set in `+s.String()+".")
 		}

@@ -37,19 +37,26 @@ var (
 )
 
 // Explanation says why no node fits. Short has only the reason of the nodes that came closest.
-type Explanation struct{ Short, Sentence string }
+type Explanation struct {
+	Short, Sentence string
+	// Selector is the pod's nodeSelector and nodeAffinity, if no node matches them.
+	Selector string
+}
 
 // Explain adds to the message of FailedScheduling the fields and values that it leaves out. The scheduler's counts
 // stay, because only it knows all plugins. nodes are all nodes, or none if they are unknown. The result is untrusted.
 func Explain(pod *corev1.Pod, message string, nodes []Candidate) Explanation {
 	head, reasons, ok := splitMessage(message)
 	if !ok {
-		return Explanation{message, "FailedScheduling: " + strings.TrimRight(message, ". ") + "."}
+		return Explanation{Short: message, Sentence: "FailedScheduling: " + strings.TrimRight(message, ". ") + "."}
 	}
 
 	e := newExplainer(pod, nodes)
 	if len(nodes) > 0 && len(e.selected) == 0 && strings.Contains(reasons, "node(s)") { // taints do not matter then
-		return Explanation{"no node matches " + e.describeSelection(), "No node matches " + e.describeSelection() + "."}
+		return Explanation{
+			Short: "no node matches " + e.describeSelection(), Sentence: "No node matches " + e.describeSelection() + ".",
+			Selector: strings.TrimSpace(labels.Set(pod.Spec.NodeSelector).String() + " " + affinityText(pod)),
+		}
 	}
 
 	var parts []string
@@ -61,7 +68,8 @@ func Explain(pod *corev1.Pod, message string, nodes []Candidate) Explanation {
 		parts = append(parts, fmt.Sprintf("%d %s", r.nodes, e.describe(r.reason)))
 	}
 
-	return Explanation{cmp.Or(short, reasons), fmt.Sprintf("%s nodes are available: %s.", head, cmp.Or(strings.Join(parts, ", "), reasons))}
+	sentence := fmt.Sprintf("%s nodes are available: %s.", head, cmp.Or(strings.Join(parts, ", "), reasons))
+	return Explanation{Short: cmp.Or(short, reasons), Sentence: sentence}
 }
 
 func (e *explainer) summarize(r rejection) string {

@@ -102,7 +102,7 @@ func describeFailure(lines []string, best int, nearby []int) Failure {
 		}
 
 		class, at := classOf(lines[i])
-		continues := i == best+1 && class == "" && !stackFrame.MatchString(lines[i])
+		continues := i == best+1 && class == "" && addsDetail.MatchString(lines[i]) && !stackFrame.MatchString(lines[i])
 		announces := failure.Class.IsConnection() && (class == Unavailable || i < best && strings.Contains(strings.ToLower(lines[i]), "connecting to"))
 
 		if class == failure.Class || announces || continues {
@@ -113,7 +113,10 @@ func describeFailure(lines []string, best int, nearby []int) Failure {
 	return failure
 }
 
-var stackFrame = regexp.MustCompile(`^\s*(at |File "|Usage)`)
+var (
+	addsDetail = regexp.MustCompile(`^\s|(?i:\b(hint|detail):)`)
+	stackFrame = regexp.MustCompile(`^\s*(at |File ")`)
+)
 
 // Classify reads a line that is known to be an error.
 func Classify(line string) Failure {
@@ -153,7 +156,10 @@ func errorField(line string) string {
 // preamble is what programs put before a message: times, levels, process IDs, and the packages of an exception.
 var preamble = regexp.MustCompile(`^(?:\d+:[CMSX] \d+ \w+ \d+ [\d:.]+ [#*] |[\d/.:,TZ+-]{8,} |(?:UTC|GMT) |\[[^\]]{1,40}\]:? |\d+#\d+: |\*\d+ |` +
 	`(?i:error|fatal|log|warn|warning|critical):? +|Exception in thread "[^"]*" |Caused by: |\w+: error: |` +
-	`connection to server at .*? failed: |(?:[a-z]\w*\.)+\w+(?:Error|Exception): )+`)
+	`.*connection to server at .*? failed: |(?:[a-z]\w*\.)+\w+(?:Error|Exception): )+`)
+
+// IsBug reports whether the error is a mistake in the program, whatever it quotes.
+func (f Failure) IsBug() bool { return programBug.MatchString(f.Line) }
 
 // Gist returns the error in a few words, without what differs between two runs.
 func (f Failure) Gist() string {

@@ -223,6 +223,6 @@ func (s *survey) findWorstFault() {
 		object := strings.TrimPrefix(fault.Namespace+"/"+fault.Name, "/")
 
 		s.row.worst = fmt.Sprintf("%s: %s %s", fault.Cause, fault.Of.Kind, object)
-		s.row.worstStyle = views.VerdictStyle(fault.Verdict)
+		s.row.worstStyle = views.VerdictStyle(fault.Impact())
 	}
 }

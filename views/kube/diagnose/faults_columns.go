@@ -57,7 +57,7 @@ func summaryColumn(engine *incidents.Engine) list.Column {
 		if engine.Muted().Has(e) {
 			return "(muted) " + text, theme.Dim
 		}
-		return text, views.VerdictStyle(e.Verdict)
+		return text, views.VerdictStyle(e.Impact())
 	})
 
 	column.Printed = list.Of(func(e *incidents.Entry) string { return e.Summary })

@@ -50,7 +50,7 @@ func (f *frame) faultsPanel() *panel {
 	describe := describeIncident
 	l := entries{f, all.Len(), func(i int) entry {
 		x := all.Row(i).(*incidents.Entry)
-		level := views.VerdictStyle(x.Verdict)
+		level := views.VerdictStyle(x.Impact())
 		return entry{"fault/" + x.ID(), level, [][]draw.Span{{span(x.Cause, level)}, f.since(x.Since), f.object(x.Of.Kind, x.Namespace, x.Name)}, describe(x),
 			func() tea.Cmd { return kube.ExplainFault(f.env, x.Fault) }}
 	}, []int{0, ageWidth, 0}}
