@@ -152,6 +152,10 @@ func (m *member) bonds() (all []bond) {
 	}
 	add(topic, m.Culprit)
 
+	if pod, ok := m.Row.(*kinds.PodRow); ok && pod.Workload.Kind != "Node" { // of an owner that is not watched, or was not read
+		add(m.Symptom()+m.found.wording, pod.Workload)
+	}
+
 	switch class := m.found.Error.Class; {
 	case class.IsConnection(), class == "" && !m.found.Error.IsError:
 		add("", m.found.Culprit)

@@ -25,6 +25,7 @@ type address struct {
 	qualified  bool // by ".svc", so that it can only be a Service
 
 	source  string // "environment variable DB_HOST (ConfigMap settings)"
+	dialled bool   // its scheme, its port or its variable's name says that it is connected to
 	paired  bool   // the port is that of another variable
 	inDoubt bool   // the container may see another value
 }
@@ -78,6 +79,8 @@ func parseAddresses(variable, value string) (all []address) {
 		a.port, a.scheme = match[2], scheme
 
 		isDialled := networkSchemes.Has(scheme) || scheme == "" && (hostWords.Has(lastWord) || a.port != "" && endpointWords.Has(lastWord))
+		a.dialled = isDialled || a.port != ""
+
 		if ok && (a.qualified || isDialled) {
 			all = append(all, a)
 		}

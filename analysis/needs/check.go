@@ -104,7 +104,7 @@ func (v *inventory) report(t *Template, addresses []address) *Report {
 	}
 
 	for _, a := range addresses {
-		if call, ok := v.callOf(a); ok && t.caller != nil && !slices.Contains(r.Calls, call) {
+		if call, ok := v.callOf(a); ok && a.dialled && t.caller != nil && !slices.Contains(r.Calls, call) {
 			r.Calls, r.Caller = append(r.Calls, call), t.caller
 		}
 		if !t.clusterDNS || a.service.Name == "" { // so a missing Service proves nothing

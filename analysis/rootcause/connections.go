@@ -186,7 +186,7 @@ func (in *inquiry) unnamedDependency(ctx context.Context) Finding {
 // callsItself is for a default such as localhost:5432, which nobody has replaced.
 func (in *inquiry) callsItself(ctx context.Context) Finding {
 	hasNeighbours := len(in.Pod.Spec.Containers) > 1 || in.Pod.Spec.HostNetwork || slices.ContainsFunc(in.Pod.Spec.InitContainers, isSidecar)
-	if in.err.Class != logline.Refused || hasNeighbours || in.Probe != "" {
+	if in.err.Class != logline.Refused || hasNeighbours {
 		return Finding{}
 	}
 

@@ -134,7 +134,10 @@ func (in *inquiry) findError() (_ logline.Failure, isLogged bool) {
 		return logged, true
 	}
 
-	reports := []string{in.Probe}
+	var reports []string
+	if host := logline.Classify(in.Probe).Host; host != "" && !in.isOwnAddress(host) { // most probes call their own container
+		reports = append(reports, in.Probe)
+	}
 	if in.Crashed || !in.MayBeVictim && in.Row.Class == kinds.PodFailing && !strings.Contains(in.Row.Status, "Image") {
 		reports = append(reports, in.Row.Exit, in.Row.Message)
 	}

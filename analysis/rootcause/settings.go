@@ -120,7 +120,7 @@ func (in *inquiry) configuration() []kinds.ObjectName {
 func (in *inquiry) mountedSources() (all []kinds.ObjectName) {
 	for _, mount := range in.container.VolumeMounts {
 		for _, source := range in.placeOf(mount.MountPath).sources {
-			if !refs.IsPublished(source.Name) && !slices.Contains(all, source.ObjectName) {
+			if !refs.IsPublished(source.Name) && mount.MountPath != tokenDirectory && !slices.Contains(all, source.ObjectName) {
 				all = append(all, source.ObjectName)
 			}
 		}

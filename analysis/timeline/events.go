@@ -11,7 +11,7 @@ import (
 // replicaSetScaling is what a ScalingReplicaSet event says. A rollout and scaling both cause such events.
 type replicaSetScaling struct {
 	replicaSet string
-	up         bool
+	up, toZero bool
 }
 
 // scalingMessage matches "from 2 to 3", and "to 3 from 2" and "to 3" of older controllers.
@@ -81,7 +81,7 @@ func scalingEntry(event *kinds.EventRow) *Entry {
 		return nil
 	}
 
-	scaled := &replicaSetScaling{replicaSet: match[2], up: match[1] == "up"}
+	scaled := &replicaSetScaling{replicaSet: match[2], up: match[1] == "up", toZero: match[4] == "0"}
 	summary := "replicas set to " + match[4]
 
 	from, fromErr := strconv.ParseInt(match[3]+match[5], 10, 32)

@@ -64,11 +64,15 @@ func (x *Excerpt) AddRollouts(
 	}
 	x.add(kept.rolloutEntries(resource, workload, events, func(entry *Entry) bool { return !entry.At.Before(x.since) })...)
 
+	if err != nil { // the events of a rollout would look like scaling
+		return err
+	}
+
 	for _, event := range events {
 		x.add(eventEntries(event)...)
 	}
 
-	return err
+	return nil
 }
 
 // AddJournal adds an action on an object.

@@ -35,7 +35,7 @@ func inferScaling(entries []*Entry) []*Entry {
 			})
 
 			ofCurrent := current == "" || current == event.scaled.replicaSet
-			if ofCurrent && !startsRollout && !hasCounterpart(ofDeployment, i) {
+			if ofCurrent && !startsRollout && !hasCounterpart(ofDeployment, i) && !startsRecreate(ofDeployment[i:]) {
 				entries = append(entries, scalingOf(event))
 			}
 
@@ -65,6 +65,15 @@ func hasCounterpart(events []*Entry, i int) bool {
 	}
 
 	return false
+}
+
+// startsRecreate reports whether the first event is of strategy Recreate, which creates the next ReplicaSet only when the
+// old pods have stopped.
+func startsRecreate(events []*Entry) bool {
+	const stopping = 30*time.Second + rolloutStep // the default grace period
+
+	return len(events) > 1 && events[0].scaled.toZero && events[1].scaled.up &&
+		events[1].scaled.replicaSet != events[0].scaled.replicaSet && events[1].At.Sub(events[0].At) <= stopping
 }
 
 func scalingOf(event *Entry) *Entry {

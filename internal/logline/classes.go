@@ -84,7 +84,7 @@ var classes = sync.OnceValue(func() []classRow {
 		row(Unavailable, `(?:cannot|can't|could not|couldn't|unable to|failed to) (?:connect|reach)`, `connection (?:attempt )?(?:failed|reset)`,
 			`ECONNRESET`, `bad gateway`, `unavailable`, `unreachable`, `too many (?:clients|connections)`, `communications link failure`,
 			httpStatus("50[234]")),
-		row(Configuration, `(?:unknown|unrecognized|unresolved|invalid|bad|illegal) (?:\S+ )?(?:flag|option|directive|parameter|variable|argument|value|config|port|url)`,
+		row(Configuration, `(?:unknown|unrecognized|unresolved|invalid|bad|illegal) (?:\S+ )?(?:flag|command|option|directive|parameter|variable|argument|value|config|port|url)`,
 			`not defined: -`, `syntax ?error`, `invalid (?:syntax|character|literal)`, `strconv\.`, `NumberFormatException`,
 			`(?:yaml|json|toml)\b.{0,30}(?:error|exception|line \d|cannot)`, `(?:yaml|json)\w*(?:error|exception)`,
 			`config\w* (?:file )?error`, `contains errors`, `(?:cannot|can't|could not|failed to|unable to|error) pars(?:e|ing)`,

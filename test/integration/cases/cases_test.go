@@ -7,7 +7,10 @@
 //	-- faults -A --                      a view, as fathom print writes it
 //	-- ing -n shop | name verdict why --   some of its JSON fields
 //	-- audit CHECK... --                 the results of some checks
+//	-- preview Deployment shop/web --    the beginning of a preview
 //
+// A section "workloads" before the commands adds Deployments with their pods, Services and logs; see [workload].
+// In a case that prints faults, each one must have the same verdict in its list, in :xray and in its preview.
 // Instead of "objects", the section "dump" can name a dump beside the case, which has its own time.
 // FATHOM_UPDATE=1 writes the outputs; then read the difference.
 package cases
@@ -29,6 +32,7 @@ import (
 	"fathom/cmd/fathom/app"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
+	"fathom/ui/pane"
 	"fathom/views"
 	auditview "fathom/views/kube/audit"
 	"fathom/watchers"
@@ -54,15 +58,20 @@ func checkCase(t *testing.T, file string) {
 	archive, err := txtar.ParseFile(file)
 	must(t, err)
 
-	if len(archive.Files) < 2 {
+	first := slices.IndexFunc(archive.Files, func(f txtar.File) bool { return !slices.Contains([]string{"objects", "workloads", "dump"}, f.Name) })
+	if first < 1 {
 		t.Fatal("a case needs an input, and then a command")
 	}
 
 	update := os.Getenv("FATHOM_UPDATE") != ""
-	commands := archive.Files[1:]
+	inputs, commands := archive.Files[:first], archive.Files[first:]
+
+	if slices.ContainsFunc(commands, func(f txtar.File) bool { return strings.HasPrefix(f.Name, "faults") }) {
+		t.Run("agreement", func(t *testing.T) { withInputs(t, filepath.Dir(file), inputs, checkAgreement) })
+	}
 
 	for i, command := range commands {
-		got := runCommand(t, filepath.Dir(file), archive.Files[0], command.Name)
+		got := runCommand(t, filepath.Dir(file), inputs, command.Name)
 		if !update && got != string(command.Data) {
 			t.Errorf("%s: got\n%s\nwant\n%s", command.Name, got, command.Data)
 		}
@@ -74,12 +83,12 @@ func checkCase(t *testing.T, file string) {
 	}
 }
 
-func openInput(t *testing.T, dir string, input txtar.File) *views.Env {
+func openInput(t *testing.T, dir string, inputs []txtar.File) *views.Env {
 	objects := testorigin.New()
 	env := testenv.OfOrigin(t, objects)
 	env.Now = func() time.Time { return noon }
 
-	if input.Name == "dump" {
+	if input := inputs[0]; input.Name == "dump" {
 		dump, err := stored.OfDump(t.Context(), filepath.Join(dir, strings.TrimSpace(string(input.Data))), stored.FileOptions{WorkDir: t.TempDir()})
 		must(t, err)
 		t.Cleanup(func() { dump.Close() })
@@ -91,23 +100,40 @@ func openInput(t *testing.T, dir string, input txtar.File) *views.Env {
 	for _, resource := range stored.BuiltIn() {
 		objects.Put(kinds.Discovered(resource))
 	}
-	objects.PutYAML(t, string(input.Data))
+
+	for _, input := range inputs {
+		if input.Name == "objects" {
+			objects.PutYAML(t, string(input.Data))
+			continue
+		}
+
+		origin := withLogs{objects, map[string]string{}}
+		origin.putWorkloads(t, input.Data)
+		env.Hub = watchers.NewHubOf(env.Group, origin, watchers.Options{})
+	}
 
 	return env
 }
 
-func runCommand(t *testing.T, dir string, input txtar.File, command string) (output string) {
+func withInputs(t *testing.T, dir string, inputs []txtar.File, do func(context.Context, *testing.T, *views.Env)) {
 	synctest.Test(t, func(t *testing.T) {
 		<-time.After(time.Until(noon))
-
-		env := openInput(t, dir, input)
 
 		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 		defer cancel()
 
-		if checks, isAudit := strings.CutPrefix(command, "audit "); isAudit {
-			output = printChecks(ctx, t, env, strings.Fields(checks))
-		} else {
+		do(ctx, t, openInput(t, dir, inputs))
+	})
+}
+
+func runCommand(t *testing.T, dir string, inputs []txtar.File, command string) (output string) {
+	withInputs(t, dir, inputs, func(ctx context.Context, t *testing.T, env *views.Env) {
+		switch name, rest, _ := strings.Cut(command, " "); name {
+		case "audit":
+			output = printChecks(ctx, t, env, strings.Fields(rest))
+		case "preview":
+			output = drawPreview(ctx, t, env, rest)
+		default:
 			output = printView(ctx, t, env, command)
 		}
 	})
@@ -115,17 +141,26 @@ func runCommand(t *testing.T, dir string, input txtar.File, command string) (out
 	return output
 }
 
-func printView(ctx context.Context, t *testing.T, env *views.Env, command string) string {
-	command, columns, _ := strings.Cut(command, " | ")
-
+func openCatalog(ctx context.Context, t *testing.T, env *views.Env) *views.Catalog {
 	catalog := views.NewCatalog(env, app.Views(), "")
 	must(t, catalog.WaitForResources(ctx))
 
+	return catalog
+}
+
+func openPane(t *testing.T, catalog *views.Catalog, command string) pane.Pane {
 	ref, err := catalog.Resolve(command, "")
 	must(t, err)
 
 	view, err := catalog.Pane(ref)
 	must(t, err)
+
+	return view
+}
+
+func printView(ctx context.Context, t *testing.T, env *views.Env, command string) string {
+	command, columns, _ := strings.Cut(command, " | ")
+	view := openPane(t, openCatalog(ctx, t, env), command)
 
 	var out strings.Builder
 	if err := views.Print(ctx, view, views.TableFormat, &out, strings.Fields(columns)...); err != nil {

@@ -1,0 +1,116 @@
+package cases
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+
+	tea "charm.land/bubbletea/v2"
+
+	"fathom/analysis/faults"
+	"fathom/cluster"
+	"fathom/internal/finding"
+	"fathom/internal/testutil/testviews"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/watchers/kinds"
+)
+
+// printedRow is what a view says of an object in JSON.
+type printedRow struct {
+	UID, Kind, Namespace, Name   string
+	Verdict, Why, Problem, Cause string
+}
+
+// checkAgreement compares each fault with the object's list, its tree and its preview. Each list has to come to its verdict
+// by itself. Only :faults reads certificates.
+func checkAgreement(ctx context.Context, t *testing.T, env *views.Env) {
+	catalog := openCatalog(ctx, t, env)
+	printed := map[string][]printedRow{}
+
+	rowsOf := func(command string) []printedRow {
+		if _, done := printed[command]; !done {
+			var out strings.Builder
+			var rows []printedRow
+
+			must(t, views.Print(ctx, openPane(t, catalog, command), views.JSONFormat, &out))
+			must(t, json.Unmarshal([]byte(out.String()), &rows))
+			printed[command] = rows
+		}
+		return printed[command]
+	}
+
+	for _, fault := range rowsOf("faults -A") {
+		resource, judged := resourceOfKind(env, fault.Kind)
+		if !judged || fault.Cause == "certificate" {
+			continue
+		}
+
+		commands := []string{resource.FullName() + " -A"}
+		if resource.Namespaced { // nothing else has a tree
+			commands = append(commands, "xray "+commands[0])
+		}
+
+		for _, command := range commands {
+			rows := rowsOf(command)
+			i := slices.IndexFunc(rows, func(r printedRow) bool {
+				return r.Name == fault.Name && r.Namespace == fault.Namespace && (r.Kind == "" || r.Kind == fault.Kind)
+			})
+
+			if i < 0 || rows[i].Verdict != fault.Verdict || !strings.Contains(fault.Why, rows[i].Problem) {
+				t.Errorf("%s disagrees with %+v: %+v", command, fault, rows[max(i, 0):i+1])
+			}
+		}
+
+		preview := openPreview(t, catalog, pane.Object{GVR: resource.GVR(), Kind: fault.Kind, Namespace: fault.Namespace, Name: fault.Name})
+		if v := preview.(interface{ Verdict() finding.Verdict }).Verdict(); v.Health.String() != fault.Verdict || v.Cause != fault.Cause {
+			t.Errorf("the preview disagrees with %+v: %+v", fault, v)
+		}
+	}
+}
+
+func resourceOfKind(env *views.Env, kind string) (_ cluster.Resource, judged bool) {
+	for _, resource := range env.Resources().List {
+		if resource.Kind == kind {
+			return resource, faults.Judged(kinds.Discovered(resource))
+		}
+	}
+
+	return cluster.Resource{}, false
+}
+
+// openPreview returns it once it has read everything.
+func openPreview(t *testing.T, catalog *views.Catalog, o pane.Object) pane.Pane {
+	preview, err := catalog.Pane(pane.Ref{View: "preview", Namespace: o.Namespace, Object: o})
+	must(t, err)
+
+	further, _ := testviews.CarryOut(preview.(pane.Starter).Start()).(tea.BatchMsg)
+	for _, cmd := range further {
+		testviews.CarryOut(cmd)
+	}
+
+	return preview
+}
+
+// drawPreview returns the first paragraph. object is KIND NAMESPACE/NAME.
+func drawPreview(ctx context.Context, t *testing.T, env *views.Env, object string) string {
+	catalog := openCatalog(ctx, t, env)
+
+	var o pane.Object
+	o.Kind, object, _ = strings.Cut(object, " ")
+	o.Namespace, o.Name, _ = strings.Cut(object, "/")
+	resource, _ := resourceOfKind(env, o.Kind)
+	o.GVR = resource.GVR()
+
+	var out strings.Builder
+	for line := range strings.Lines(testviews.Frame(openPreview(t, catalog, o), 120, 40)) {
+		if line = strings.TrimRight(line, " \n"); line == "" {
+			break
+		}
+		out.WriteString(line + "\n")
+	}
+
+	return out.String()
+}
