@@ -5,9 +5,10 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
+
+	"fathom/internal/testutil/testclock"
 )
 
 const guardedWorkload = `
@@ -55,20 +56,11 @@ func measureAudit(b *testing.B, workloads int) time.Duration {
 	var times []time.Duration
 	for range 5 {
 		runtime.GC()
-		before := processCPU(b)
+		before := testclock.ProcessCPU(b)
 		w.auditOf(b, origin)
-		times = append(times, processCPU(b)-before)
+		times = append(times, testclock.ProcessCPU(b)-before)
 	}
 
 	slices.Sort(times)
 	return times[len(times)/2]
-}
-
-func processCPU(b *testing.B) time.Duration {
-	var usage syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
-		b.Fatal(err)
-	}
-
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }

@@ -31,7 +31,10 @@ func (s *sweep) findBlockedCalls(ctx context.Context, reports []*needs.Report) m
 		return nil
 	}
 
-	ctx = coverage.Untracked(ctx) // the pods prove that the workload runs, and an unread hop never blocks
+	tracked, ledger := coverage.Track(ctx)
+	defer s.warnOf(ctx, ledger) // the pods prove that the workload runs, and an unread hop never blocks
+
+	ctx = tracked
 	tracer := network.NewTracer(s.Hub)
 	if len(namespaces) > fewNamespaces {
 		tracer.ReadAllNamespaces(ctx)

@@ -46,10 +46,12 @@ func imagePull(p *kinds.PodRow, events podEvents) *Reason {
 
 	why := &Reason{Cause: imagePullCause, Short: "cannot pull " + image}
 	reference, isNamed := strings.CutPrefix(image, "image ")
-	if isNamed {
-		why.Culprit = kinds.ObjectName{Kind: "Image", Name: reference}
-	}
 
+	blameImage := func(short string) {
+		if why.Short = short + image; isNamed {
+			why.Culprit = kinds.ObjectName{Kind: "Image", Name: reference}
+		}
+	}
 	blameRegistry := func(short string) {
 		why.Short = short + image
 		if host, _, hasPath := strings.Cut(reference, "/"); hasPath && strings.ContainsAny(host, ".:") {
@@ -59,7 +61,7 @@ func imagePull(p *kinds.PodRow, events podEvents) *Reason {
 
 	switch {
 	case strings.HasSuffix(p.Status, "InvalidImageName") || has("invalid reference format"):
-		why.Short = "invalid " + image
+		blameImage("invalid ")
 		why.Why = "Invalid reference for " + image + ": " + withPeriod(after(after(said, "couldn't parse "), `": `))
 	case strings.HasSuffix(p.Status, "ErrImageNeverPull"):
 		why.Short = "imagePullPolicy Never, and no " + image
@@ -75,14 +77,14 @@ func imagePull(p *kinds.PodRow, events podEvents) *Reason {
 		blameRegistry("rate limit on ")
 		why.Why = "The registry is rate-limiting pulls of " + image + quote
 	case has("unauthorized", "denied", "forbidden", "authentication required", "no basic auth", "authorization failed"):
-		why.Short = "access denied to " + image
+		blameImage("access denied to ")
 		if missing := findMissingPullSecrets(events); missing != "" {
 			first, _, _ := strings.Cut(missing, ",")
 			why.Short, why.Culprit = "no pull Secret "+missing, coreObject("Secret", p.Namespace, first)
 		}
 		why.Why = "The registry denied access to " + image + " (" + describePullSecrets(p, events) + ")" + quote
 	case has("not found", "manifest unknown", "notfound", "does not exist"):
-		why.Short = "no " + image
+		blameImage("no ")
 		why.Why = "The registry does not have " + image + "."
 	case has("x509", "certificate"):
 		blameRegistry("untrusted registry for ")

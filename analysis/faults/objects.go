@@ -203,6 +203,7 @@ func unbound(o *unstructured.Unstructured, of kinds.Resource) *Reason {
 		return lacksVolume("PVC "+o.GetName(), ": storageClassName is empty, and no PersistentVolume matches.")
 	case phase == "Pending":
 		r := lacksVolume("The PVC", " yet.")
+		r.Short = "PVC not provisioned (StorageClass " + class + ")"
 		r.silent = "The provisioner for StorageClass " + class
 		if by := o.GetAnnotations()[provisioner]; by != "" {
 			r.silent = "Provisioner " + by

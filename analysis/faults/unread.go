@@ -173,3 +173,12 @@ func (s *sweep) beyondSelection(ctx context.Context) (_ context.Context, record 
 		}
 	}
 }
+
+// warnOf reports gaps without failing a command. A tenant is not warned of what is forbidden.
+func (s *sweep) warnOf(ctx context.Context, ledger *coverage.Ledger) {
+	for _, gap := range ledger.Gaps() {
+		if gap.Optional = true; s.Namespace == "" || gap.Level != coverage.Forbidden {
+			coverage.Record(ctx, gap)
+		}
+	}
+}

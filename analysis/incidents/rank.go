@@ -31,7 +31,8 @@ func urgencyOf(f *faults.Fault) urgency {
 	isService := func(name kinds.ObjectName) bool { return name.Kind == "Service" }
 	isRoute := network.HasRoutes(f.Of)
 	serves := isRoute || isService(f.ObjectName()) || slices.ContainsFunc(f.StandsFor, isService)
-	hasWorked := f.Since.IsZero() || f.Since.Sub(f.Created) > settling
+	wasNeverServed := isRoute && (f.Cause == "not served" || f.Cause == "not accepted")
+	hasWorked := !wasNeverServed && (f.Since.IsZero() || f.Since.Sub(f.Created) > settling)
 
 	// One dead path of several only degrades its route, but all of that path's requests fail.
 	hasDeadPath := isRoute && slices.Contains([]string{"no service", "no backend", "wrong port", network.NoEndpoint}, f.Cause)

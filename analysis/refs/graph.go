@@ -81,9 +81,7 @@ func (g *Graph) AddRows(of kinds.Resource, rows ...feed.Row) {
 				g.PodLabels[r.Workload] = r.Labels
 			}
 		case *kinds.ServiceRow:
-			if first, _, _ := strings.Cut(r.Selector, ","); first != "" {
-				g.services[label{r.Namespace, first}] = append(g.services[label{r.Namespace, first}], r)
-			}
+			g.indexService(r)
 		case *kinds.IngressRow:
 			x.Routes = r.ToServices
 			for _, secret := range r.Secrets.Split() {
@@ -92,6 +90,18 @@ func (g *Graph) AddRows(of kinds.Resource, rows ...feed.Row) {
 		}
 		g.Add(x)
 	}
+}
+
+// indexService files a Service under the label that the fewest others are filed under, because all releases of a chart share some.
+func (g *Graph) indexService(s *kinds.ServiceRow) {
+	if s.Selector == "" {
+		return
+	}
+
+	rarest := label{s.Namespace, slices.MinFunc(strings.Split(s.Selector, ","), func(a, b string) int {
+		return len(g.services[label{s.Namespace, a}]) - len(g.services[label{s.Namespace, b}])
+	})}
+	g.services[rarest] = append(g.services[rarest], s)
 }
 
 // AddUses adds what an object uses.
@@ -132,6 +142,7 @@ func (g *Graph) Selecting(namespace string, labels kinds.Labels) (all []*kinds.S
 			all = append(all, s)
 		}
 	}
+	slices.SortFunc(all, func(a, b *kinds.ServiceRow) int { return strings.Compare(a.Name, b.Name) })
 	return all
 }
 

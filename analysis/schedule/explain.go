@@ -61,9 +61,10 @@ func Explain(pod *corev1.Pod, message string, nodes []Candidate) Explanation {
 
 	var parts []string
 	var short string
+	onlyCordoned := true
 	for _, r := range parseRejections(reasons) {
-		if short == "" {
-			short = e.summarize(r)
+		if onlyCordoned { // a cordoned node says nothing about the pod
+			short, onlyCordoned = e.summarize(r), strings.Contains(r.reason, "were unschedulable")
 		}
 		parts = append(parts, fmt.Sprintf("%d %s", r.nodes, e.describe(r.reason)))
 	}

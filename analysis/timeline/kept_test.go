@@ -8,6 +8,7 @@ import (
 
 	"fathom/analysis/helm"
 	"fathom/cluster"
+	"fathom/watchers/kinds"
 	"fathom/watchers/stored"
 	"fathom/watchers/versions"
 )

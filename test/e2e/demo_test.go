@@ -45,13 +45,13 @@ func TestDemo(t *testing.T) {
 			t.Errorf("nobody has asked for %s", r)
 		}
 	}
-	term.Command("faults -A", "almost full")
+	term.Command("faults -A", "98% full")
 	term.Line("/almost full")
 	term.WaitFor("degraded · Bound") // the preview
 	term.Keys("Escape")
 	term.WaitFor("operator down")
 	term.Line("/operator down")
-	term.WaitGone("almost full")
+	term.WaitGone("98% full")
 	term.Keys("Enter")
 	term.WaitFor("~kustomize-controller")
 	term.Command("faults -n flux-system", "operator down")

@@ -36,7 +36,7 @@ func TestRecording(t *testing.T) {
 	}
 
 	show(4, "crash loop", "etcd 3/3", "not served")
-	open(":faults shop", "worst first", "drain blocked", "Log: panic")
+	open(":faults shop", "worst first", "never allows", "exit 1: panic")
 	open(":pods shop", "CrashLoopBackOff", "RESTARTS")
 	open(":path shop/frontend postgres.data:5432", "default-deny")
 

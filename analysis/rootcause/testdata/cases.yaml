@@ -16,6 +16,7 @@
     securityContext: {runAsUser: 1001}
     containers: [{name: app, volumeMounts: [{name: data, mountPath: /data}]}]
     volumes: [{name: data, hostPath: {path: /srv}}]
+  want: /database is in the image, not on a volume, and runAsUser is 1001.
 - name: no advice on fsGroup without the PersistentVolume
   log: "mkdir /data/db: permission denied"
   spec:
@@ -26,6 +27,7 @@
 - name: an external name on the host network
   log: "lookup db.example.com: no such host"
   spec: {hostNetwork: true, containers: [{name: app}]}
+  want: The name is not that of a Service.
 - name: a crash after listening on loopback
   log: "listening on 127.0.0.1:8080\npanic: nil map"
   spec: {containers: [{name: app, readinessProbe: {tcpSocket: {port: 8080}}}]}

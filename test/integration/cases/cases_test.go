@@ -101,16 +101,18 @@ func openInput(t *testing.T, dir string, inputs []txtar.File) *views.Env {
 		objects.Put(kinds.Discovered(resource))
 	}
 
+	var manifests []string
 	for _, input := range inputs {
 		if input.Name == "objects" {
-			objects.PutYAML(t, string(input.Data))
+			manifests = append(manifests, string(input.Data))
 			continue
 		}
 
 		origin := withLogs{objects, map[string]string{}}
-		origin.putWorkloads(t, input.Data)
+		manifests = append(manifests, origin.expandWorkloads(t, input.Data)...)
 		env.Hub = watchers.NewHubOf(env.Group, origin, watchers.Options{})
 	}
+	objects.PutYAML(t, manifests...)
 
 	return env
 }

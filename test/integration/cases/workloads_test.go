@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -51,8 +52,8 @@ func (o withLogs) OpenLog(namespace, pod, _ string, _ bool) (io.ReadCloser, erro
 	return nil, coverage.ErrNotCollected
 }
 
-// putWorkloads also adds cluster DNS, unless the list has kube-dns.
-func (o withLogs) putWorkloads(t *testing.T, text []byte) {
+// expandWorkloads keeps the logs, and returns the objects. It adds cluster DNS, unless the list has kube-dns.
+func (o withLogs) expandWorkloads(t *testing.T, text []byte) (manifests []string) {
 	var all []workload
 	must(t, yaml.UnmarshalStrict(text, &all))
 
@@ -62,15 +63,20 @@ func (o withLogs) putWorkloads(t *testing.T, text []byte) {
 
 	for i, w := range all {
 		w.Namespace = cmp.Or(w.Namespace, "shop")
-		o.PutYAML(t, fmt.Sprintf("{apiVersion: v1, kind: Namespace, metadata: {name: %s, labels: {kubernetes.io/metadata.name: %[1]s}}}", w.Namespace))
+		namespace := fmt.Sprintf("{apiVersion: v1, kind: Namespace, metadata: {name: %s, labels: {kubernetes.io/metadata.name: %[1]s}}}", w.Namespace)
+		if !slices.Contains(manifests, namespace) {
+			manifests = append(manifests, namespace)
+		}
 
 		for _, object := range w.objects(i + 1) {
 			encoded, err := json.Marshal(object)
 			must(t, err)
-			o.PutYAML(t, string(encoded))
+			manifests = append(manifests, string(encoded))
 		}
 		o.logs[w.Namespace+"/"+w.podName()] = w.Log
 	}
+
+	return manifests
 }
 
 func (w workload) podName() string { return w.Name + "-5d8f-x" }

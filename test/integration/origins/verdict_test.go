@@ -23,7 +23,7 @@ import (
 // said is what a view says of an object in JSON.
 type said struct {
 	UID, Kind, Namespace, Name, Verdict string
-	Why, Problem, Parts                 string
+	Why, Problem, Parts, CausedBy       string
 }
 
 func (s said) id() string { return s.Namespace + " " + s.Kind + "/" + s.Name }
@@ -117,6 +117,9 @@ func testOneVerdict(t *testing.T, conn *cluster.Cluster) {
 		overview.Sync()
 		frame := testviews.Frame(overview, 500, 150)
 		for _, f := range all {
+			if f.CausedBy != "" { // its cause stands for it
+				f.Name, f.Why = f.CausedBy[strings.LastIndexAny(f.CausedBy, " /")+1:], ""
+			}
 			if !slices.ContainsFunc(strings.Split(frame, "\n"), func(l string) bool { return strings.Contains(l, f.Name) && strings.Contains(l, f.Why) }) {
 				return fmt.Errorf("it does not say of %s: %s\n%s", f.Name, f.Why, frame)
 			}

@@ -11,8 +11,8 @@ import (
 
 	"fathom/actions"
 	"fathom/analysis/apps"
-	"fathom/analysis/incidents"
 	"fathom/analysis/compare"
+	"fathom/analysis/incidents"
 	"fathom/internal/figure"
 	"fathom/internal/finding"
 	"fathom/keymap"

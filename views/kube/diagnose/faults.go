@@ -37,7 +37,7 @@ func FaultsView() views.View {
 		Name: "faults", Aliases: []string{"fault", "problems", "unhealthy"}, Help: "unhealthy objects and root causes", Whole: true,
 		Keys: []views.Key{
 			views.NewKey("faults.timeline", kube.TimelineKeys, "what changed", (*faultList).openTimeline).OnRow().Overriding(),
-			views.NewKey("faults.unfold", "+", "unfold", (*faultList).toggleFold).Hinted(),
+			views.NewKey("faults.unfold", "+", "toggle victims", (*faultList).toggleFold),
 			views.NewKey("faults.mute", "M", "mute", (*faultList).toggleMute).OnRow(),
 		},
 		Open: newFaults,
@@ -129,6 +129,8 @@ func (p *faultList) Suggests() keymap.Intent {
 	switch f, _ := p.Row().(*incidents.Entry); {
 	case f == nil:
 		return ""
+	case f.Victims > 0 && p.fold.hiding:
+		return "faults.unfold"
 	case f.Cause == faults.StuckDeletion && f.Pod == "" && !f.Protected:
 		return "objects.finalizer"
 	case f.Cause == faults.NoNodeFits && f.Pod == "":

@@ -271,7 +271,7 @@ func TestProblemsOfTheNamespaceComeFirst(t *testing.T) {
 			got = append(got, p.cursor.id)
 			p.nextProblem()
 		}
-		if want := []string{"fault/shop/cart", "fault/shop/search", "fault/shop/checkout"}; !slices.Equal(got[:3], want) {
+		if want := []string{"fault/shop/search", "fault/shop/cart", "fault/shop/checkout"}; !slices.Equal(got[:3], want) {
 			t.Errorf("n goes to %q", got)
 		}
 		if all := p.problems(); !strings.HasPrefix(p.spots[all[len(all)-1]].id, "node/") {

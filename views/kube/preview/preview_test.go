@@ -79,7 +79,8 @@ func TestPreviewOfACrashingPod(t *testing.T) {
 	}
 	mu.Lock()
 	defer mu.Unlock()
-	if all := fmt.Sprint(asked); len(asked) != 3 || !strings.Contains(all, "fieldSelector=involvedObject.uid%3Du0") ||
+	// The diagnosis reads the pod and its log too, at most once a minute.
+	if all := fmt.Sprint(asked); len(asked) != 5 || !strings.Contains(all, "fieldSelector=involvedObject.uid%3Du0") ||
 		!strings.Contains(all, "container=app&previous=true&tailLines=") {
 		t.Errorf("asked for %s", all)
 	}
