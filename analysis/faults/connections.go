@@ -9,6 +9,7 @@ import (
 	"fathom/analysis/needs"
 	"fathom/analysis/network"
 	"fathom/internal/coverage"
+	"fathom/internal/figure"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
@@ -16,7 +17,7 @@ import (
 const blockedCause = "blocked connection"
 
 // mostTraced is for how many workloads of a kind a scan reads the pods at both ends of their connections.
-const mostTraced = 30
+const mostTraced = 100
 
 // findBlockedCalls applies the rules of :path to the Services that templates name. It only reports settings: a Service
 // whose pods fail has a fault of its own.
@@ -55,10 +56,17 @@ func (s *sweep) findBlockedCalls(ctx context.Context, reports []*needs.Report) m
 			}
 		}
 
-		if len(calls) > 0 && traced < mostTraced {
-			traced++
+		if len(calls) == 0 {
+			continue
+		}
+		if traced++; traced <= mostTraced {
 			blocked[report] = traceCalls(ctx, tracer, readRunningPod(ctx, s.Hub, report), calls)
 		}
+	}
+
+	if rest := traced - mostTraced; rest > 0 {
+		why := figure.Plural(rest, "more workload") + " may have a blocked one"
+		coverage.Record(ctx, coverage.Gap{Resource: "connections", Level: coverage.Failed, Why: why})
 	}
 
 	return blocked
@@ -94,7 +102,7 @@ func traceCalls(ctx context.Context, tracer *network.Tracer, from *corev1.Pod, c
 		for _, obstacle := range way.Obstacles {
 			if obstacle.Certain && obstacle.IsSetting {
 				why := sentence(call.String()) + " " + obstacle.Why
-				return &Reason{Cause: blockedCause, Short: obstacle.Short, Why: why, Next: obstacle.Fix, Culprit: obstacle.Object}
+				return &Reason{Cause: blockedCause, Short: obstacle.Short, Why: why, Next: "If the workload needs this connection: " + obstacle.Fix, Culprit: obstacle.Object}
 			}
 		}
 	}

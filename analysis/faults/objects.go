@@ -9,7 +9,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 
 	"fathom/analysis/refs"
 	"fathom/analysis/status"
@@ -58,14 +57,7 @@ func startStatuses(s *sweep, of kinds.Resource) pass {
 		k.suspects, k.others, k.mute = suspects, others, objects > 0 && withStatus == 0
 	}
 
-	// :xray reads CronJobs typed, as it does all kinds with a pod template.
-	takeAny := func(o watchers.Object) {
-		if fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o); err == nil {
-			take(&unstructured.Unstructured{Object: fields})
-		}
-	}
-
-	return pass{takeAny: takeAny, finish: finish}
+	return pass{take: take, finish: finish}
 }
 
 // suspect is an object that is not as it should be. It only counts as a fault after a while, because most objects are not ready at once.

@@ -78,51 +78,6 @@ func (b *backend) undeclaredPortHint() string {
 		strings.Join(b.Targets.Split(), ", "), strings.Join(slices.Compact(numbers), ", "))
 }
 
-func (b *backend) noteServing(pod *kinds.PodRow) {
-	const most = 8
-
-	isKnown := func(other *kinds.PodRow) bool { return other.PodTemplate == pod.PodTemplate }
-	if len(b.serving) < most && !slices.ContainsFunc(b.serving, isKnown) {
-		b.serving = append(b.serving, pod)
-	}
-}
-
-// findStranger finds a workload that gets a share of the requests, although only another one declares a targetPort.
-// A port's name is safe, because pods without it are no endpoints.
-func (b *backend) findStranger() *Reason {
-	if len(b.workloads) < 2 || b.ClusterIP == corev1.ClusterIPNone {
-		return nil
-	}
-
-	numbers := slices.DeleteFunc(b.targets(), func(target netpol.Port) bool { return target.Number == 0 })
-	declares := map[kinds.ObjectName]bool{}
-	for _, pod := range b.serving {
-		isDeclared := func(target netpol.Port) bool {
-			return strings.Contains(string(pod.Ports)+",", fmt.Sprintf(":%d,", target.Number))
-		}
-		declares[pod.BelongsTo()] = declares[pod.BelongsTo()] || slices.ContainsFunc(numbers, isDeclared)
-	}
-
-	first := map[bool]kinds.ObjectName{}
-	for workload, does := range declares {
-		if was, has := first[does]; !has || workload.Name < was.Name {
-			first[does] = workload
-		}
-	}
-	if len(first) < 2 {
-		return nil
-	}
-
-	stranger, meant := first[false].Kind+" "+first[false].Name, first[true].Kind+" "+first[true].Name
-	return &Reason{
-		Cause: "wide selector",
-		Short: "also selects " + stranger,
-		Why: fmt.Sprintf("Selector %s also matches the pods of %s, but only %s declares targetPort %s.",
-			b.Selector, stranger, meant, strings.Join(b.Targets.Split(), ", ")),
-		Next: "Unless both serve that port, add a label to the selector that only the pods of " + meant + " have.",
-	}
-}
-
 // mostPodReads is how many pods a scan reads to learn the protocols of their ports.
 const mostPodReads = 40
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/watchers"
@@ -18,7 +19,8 @@ type rule struct {
 	judges []string
 	// scannedWith is the resource during whose scan it runs, if that is not the one that it judges.
 	scannedWith string
-	// start begins a pass over the objects of a kind. It is nil if the [Judge] applies the rule to each change of a row.
+	// start begins a pass over the objects of a kind. If it is nil, the record only declares the inputs of verdicts that
+	// the [Judge] or another pass gives.
 	start func(s *sweep, of kinds.Resource) pass
 
 	inputs
@@ -41,7 +43,7 @@ type inputs struct {
 // keeps only what it needs.
 type pass struct {
 	take func(*unstructured.Unstructured)
-	// takeAny is for the kinds with a pod template, whose objects may be typed.
+	// takeAny saves the conversion of the kinds with a pod template, which are read typed.
 	takeAny func(watchers.Object)
 	// finish adds the findings. It sees those of the rules before it.
 	finish func(context.Context, *Scanned)
@@ -51,8 +53,12 @@ func (p pass) offer(o watchers.Object) {
 	if p.takeAny != nil {
 		p.takeAny(o)
 	}
-	if u, ok := o.(*unstructured.Unstructured); ok && p.take != nil {
-		p.take(u)
+	if p.take == nil {
+		return
+	}
+
+	if fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o); err == nil { // free unless it is typed
+		p.take(&unstructured.Unstructured{Object: fields})
 	}
 }
 

@@ -140,6 +140,7 @@ func (s *sweep) judgeServices(ctx context.Context, services []*kinds.ServiceRow,
 	now := s.Hub.Now()
 	k, fine := unanswered(services, ingresses, pods, s.idleLister(ctx))
 	s.checkProtocols(ctx, &k, fine)
+	k.addUnlessSuspected(s.findWideSelectors(ctx, fine))
 
 	k.suspects = slices.DeleteFunc(k.suspects, func(x *suspect) bool { return x.of == serviceResource && isGap(podGap(x.Namespace)) })
 	for _, service := range services {
@@ -351,10 +352,6 @@ func (b *backend) judge() (*suspect, finding.Verdict) {
 	switch {
 	case b.ready > 0:
 		why, level := b.wrongPort()
-		if stranger := b.findStranger(); why == "" && stranger != nil {
-			x.saw, x.level, x.partOf = *stranger, finding.Info, nil
-			break
-		}
 		if why == "" {
 			return nil, finding.Verdict{Health: finding.Fine, Finding: finding.Finding{Why: b.undeclaredPortHint()}}
 		}

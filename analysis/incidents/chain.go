@@ -33,7 +33,7 @@ func (e *Engine) Follow(ctx context.Context, c Cluster, fault *faults.Fault) (ch
 	for next := fault; next != nil && len(all) < longestChain; {
 		all = append(all, next)
 		if isExaminable(next) {
-			examined[next] = e.examiner.examine(ctx, r, next)
+			examined[next] = e.examiner.examine(ctx, r, next, next == fault)
 		}
 		next = c.firstFault(ctx, candidates(next, cmp.Or(examined[next], unexamined)), all)
 	}

@@ -1,6 +1,7 @@
 package incidents
 
 import (
+	"context"
 	"maps"
 	"sync"
 	"time"
@@ -34,6 +35,7 @@ type View struct {
 	Since time.Time
 
 	engine  *Engine
+	group   *run.Group
 	search  *search
 	request *faults.Request
 }
@@ -44,7 +46,7 @@ func (e *Engine) Open(g *run.Group, c Cluster, scope Scope, request *faults.Requ
 	defer e.mu.Unlock()
 
 	e.forgetOld(c)
-	view := &View{engine: e, search: e.searches[scope], request: request}
+	view := &View{engine: e, group: g, search: e.searches[scope], request: request}
 
 	if view.search == nil {
 		view.search = startSearch(g, c, &e.examiner, scope, request)
@@ -67,8 +69,17 @@ func (e *Engine) forgetOld(c Cluster) {
 	}
 
 	maps.DeleteFunc(e.searches, func(_ Scope, s *search) bool {
-		return s.views == 0 && (time.Since(s.closedAt) > keptFor || s.cluster.Hub != c.Hub || s.turn != c.Hub.Turn())
+		return s.views == 0 && (time.Since(s.closedAt) >= keptFor || s.cluster.Hub != c.Hub || s.turn != c.Hub.Turn())
 	})
+}
+
+func (e *Engine) forgetLater(ctx context.Context, c Cluster) {
+	if run.Sleep(ctx, keptFor, nil) {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+
+		e.forgetOld(c)
+	}
 }
 
 // join returns when the search was closed, if it was.
@@ -80,6 +91,7 @@ func (s *search) join(request *faults.Request) (closedAt time.Time) {
 
 	if s.views == 0 {
 		closedAt = s.closedAt
+		s.stopExpiry()
 	} else {
 		s.asked.Close() // so that the list is incomplete until the rest has been read
 	}
@@ -110,6 +122,7 @@ func (v *View) Close() {
 	if s.views--; s.views == 0 {
 		s.asked.Close()
 		s.closedAt, s.turn = time.Now(), s.cluster.Hub.Turn()
+		s.stopExpiry = v.group.Start("keeping the faults", func(ctx context.Context) { v.engine.forgetLater(ctx, s.cluster) })
 	}
 }
 
@@ -135,32 +148,4 @@ func (v *View) VolumeDoubt() string {
 	}
 
 	return ""
-}
-
-// Muted is a set of incidents. It is immutable, and comparable: it is unequal after each change.
-type Muted struct{ incidents *map[string]bool }
-
-// Has reports whether an entry's incident is muted.
-func (m Muted) Has(e *Entry) bool { return m.incidents != nil && (*m.incidents)[e.Incident] }
-
-// Muted returns the incidents that the user has muted.
-func (e *Engine) Muted() Muted {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-
-	return e.muted
-}
-
-// ToggleMute mutes an entry's incident until its cause changes, or ends that.
-func (e *Engine) ToggleMute(entry *Entry) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-
-	incidents := map[string]bool{}
-	if e.muted.incidents != nil {
-		maps.Copy(incidents, *e.muted.incidents)
-	}
-
-	incidents[entry.Incident] = !incidents[entry.Incident]
-	e.muted = Muted{&incidents}
 }

@@ -20,6 +20,8 @@ import (
 type Entry struct {
 	*faults.Fault
 	Diagnosis
+
+	incident *identity // shared by its entries
 }
 
 // Diagnosis is what is known of a fault besides its verdict.
@@ -42,13 +44,11 @@ type Diagnosis struct {
 	Worst finding.Severity
 	// Order puts the worst incident first, and each victim after its cause. It holds across clusters.
 	Order feed.SortKey
-	// Incident is the same for all its entries, and changes with its cause.
-	Incident string
 }
 
 // Same implements [scan.Row].
 func (e *Entry) Same(other *Entry) bool {
-	return e.Diagnosis == other.Diagnosis && e.Fault.Same(other.Fault)
+	return e.Diagnosis == other.Diagnosis && *e.incident == *other.incident && e.Fault.Same(other.Fault)
 }
 
 // Impact is the verdict that decides its colour: a harmless-looking policy may have taken workloads down.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/charmbracelet/x/ansi"
@@ -28,7 +29,7 @@ const (
 	mostContainers = 3 // of one pod
 
 	// A kubelet that does not answer must not hold up the others.
-	logTimeout = 4 * time.Second
+	logTimeout = 3 * time.Second
 )
 
 // examination is what a closer look at a fault has shown. It is immutable.
@@ -60,11 +61,11 @@ type Cluster struct {
 type round struct {
 	Cluster
 	tracer      *network.Tracer
-	silentNodes map[string]bool
+	silentNodes sync.Map // a set of names
 }
 
 func (c Cluster) newRound() *round {
-	return &round{Cluster: c, tracer: network.NewTracer(c.Hub), silentNodes: map[string]bool{}}
+	return &round{Cluster: c, tracer: network.NewTracer(c.Hub)}
 }
 
 // isExaminable leaves out what has no pod template, and pods that wait for their node or are being deleted.
@@ -193,7 +194,7 @@ func (r *round) readLogs(ctx context.Context, pod *corev1.Pod, status corev1.Con
 }
 
 func (r *round) readLog(ctx context.Context, pod *corev1.Pod, container string, previous bool) (texts []string, err error) {
-	if r.silentNodes[pod.Spec.NodeName] {
+	if _, isSilent := r.silentNodes.Load(pod.Spec.NodeName); isSilent {
 		return nil, context.DeadlineExceeded
 	}
 
@@ -201,7 +202,9 @@ func (r *round) readLog(ctx context.Context, pod *corev1.Pod, container string, 
 	defer cancel()
 
 	lines, err := podlogs.Tail(ctx, r.Hub, pod.Namespace, pod.Name, container, previous, logLines)
-	r.silentNodes[pod.Spec.NodeName] = ctx.Err() != nil
+	if ctx.Err() != nil {
+		r.silentNodes.Store(pod.Spec.NodeName, true)
+	}
 
 	for _, line := range lines {
 		if !strings.HasPrefix(line.Text, "unable to retrieve container logs") { // the kubelet's own words

@@ -7,18 +7,20 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"fathom/analysis/faults"
-	"fathom/watchers"
 )
 
 const (
 	// podsPerMinute limits the log reads of all searches in a cluster.
 	podsPerMinute = 30
-	mostInFile    = 300
+	mostInFile    = 100
+	mostAtOnce    = 6 // each takes about ten requests, one after the other
 
 	examineAgain = time.Minute
 	keptFor      = 10 * time.Minute // an examination, and a search that nobody shows
-	roundTimeout = 8 * time.Second  // after which no further examination begins
+
 )
 
 // examiner keeps the examinations of a cluster, for its searches and previews. It is safe for concurrent use.
@@ -29,14 +31,12 @@ type examiner struct {
 	outdated time.Time   // earlier examinations are due
 }
 
-// subject changes when an examination no longer applies: with the source, the pod or the symptom.
-type subject struct {
-	turn                 watchers.Turn
-	object, pod, symptom string
-}
+// subject changes when an examination no longer applies: with the pod or the symptom. It does not when the hub falls
+// back on etcd, where no log can be read.
+type subject struct{ object, pod, symptom string }
 
-func subjectOf(turn watchers.Turn, f *faults.Fault) subject {
-	s := subject{turn: turn, object: f.ID(), symptom: f.Symptom()}
+func subjectOf(f *faults.Fault) subject {
+	s := subject{object: f.ID(), symptom: f.Symptom()}
 	if f.PodRow != nil {
 		s.pod = f.PodRow.ID()
 	}
@@ -44,19 +44,15 @@ func subjectOf(turn watchers.Turn, f *faults.Fault) subject {
 	return s
 }
 
-// lookup returns a function that gives the examination of a fault, or nil.
-func (e *examiner) lookup(c Cluster) func(*faults.Fault) *examination {
-	turn, now := c.Hub.Turn(), time.Now()
+// lookup returns the examination of a fault, or nil.
+func (e *examiner) lookup(f *faults.Fault) *examination {
+	e.mu.Lock()
+	defer e.mu.Unlock()
 
-	return func(f *faults.Fault) *examination {
-		e.mu.Lock()
-		defer e.mu.Unlock()
-
-		if x := e.known[subjectOf(turn, f)]; x != nil && now.Sub(x.at) < keptFor {
-			return x
-		}
-		return nil
+	if x := e.known[subjectOf(f)]; x != nil && time.Since(x.at) < keptFor {
+		return x
 	}
+	return nil
 }
 
 func (e *examiner) isDue(examined time.Time) bool {
@@ -73,16 +69,20 @@ func (e *examiner) outdate() {
 	e.outdated = time.Now()
 }
 
-// examine returns a recent examination, or makes one.
-func (e *examiner) examine(ctx context.Context, r *round, f *faults.Fault) *examination {
-	if x := e.lookup(r.Cluster)(f); x != nil && !e.isDue(x.at) {
-		return x
+// examine returns a recent examination, or makes one if the budget allows. That of a selected object is made anyway, since
+// its preview shows the same log. The result may be nil.
+func (e *examiner) examine(ctx context.Context, r *round, f *faults.Fault, isSelected bool) *examination {
+	before := e.lookup(f)
+	if before != nil && !e.isDue(before.at) {
+		return before
+	}
+	if !e.takeBudget(r.Cluster) && !isSelected {
+		return before
 	}
 
-	key := subjectOf(r.Hub.Turn(), f)
 	x := r.examine(ctx, f)
-	if ctx.Err() != nil { // it may lack anything
-		return x
+	if saysLess := x.lacksLog && before != nil && !before.lacksLog; saysLess || ctx.Err() != nil {
+		return before
 	}
 
 	e.mu.Lock()
@@ -92,24 +92,34 @@ func (e *examiner) examine(ctx context.Context, r *round, f *faults.Fault) *exam
 	if e.known == nil {
 		e.known = map[subject]*examination{}
 	}
-	e.known[key] = x
+	e.known[subjectOf(f)] = x
 
 	return x
 }
 
-// hasBudget reports whether another examination may begin. If take is set, it counts that.
-func (e *examiner) hasBudget(c Cluster, take bool) bool {
+// budget returns how many examinations may begin. The caller holds the lock.
+func (e *examiner) budget(c Cluster) int {
+	e.began = slices.DeleteFunc(e.began, func(at time.Time) bool { return time.Since(at) >= time.Minute })
+	if !c.isLive() {
+		return mostInFile - len(e.began)
+	}
+
+	return podsPerMinute - len(e.began)
+}
+
+func (e *examiner) hasBudget(c Cluster) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 
-	limit := podsPerMinute
-	if !c.isLive() {
-		limit = mostInFile
-	}
+	return e.budget(c) > 0
+}
 
-	e.began = slices.DeleteFunc(e.began, func(at time.Time) bool { return time.Since(at) >= time.Minute })
-	has := len(e.began) < limit
-	if has && take {
+func (e *examiner) takeBudget(c Cluster) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+
+	has := e.budget(c) > 0
+	if has {
 		e.began = append(e.began, time.Now())
 	}
 
@@ -118,7 +128,7 @@ func (e *examiner) hasBudget(c Cluster, take bool) bool {
 
 // examineDue examines as many faults as the budget allows: first the most urgent of those that never were, then the
 // others in turn.
-func (e *examiner) examineDue(ctx context.Context, c Cluster, members []*member) {
+func (e *examiner) examineDue(ctx context.Context, c Cluster, members []*member, timeout time.Duration) {
 	due := slices.DeleteFunc(members, func(m *member) bool { return !isExaminable(m.Fault) || !e.isDue(m.Examined) })
 	slices.SortFunc(due, func(a, b *member) int {
 		if order := a.Examined.Compare(b.Examined); order != 0 {
@@ -130,18 +140,24 @@ func (e *examiner) examineDue(ctx context.Context, c Cluster, members []*member)
 		return a.Order.Compare(b.Order)
 	})
 
-	inTime, cancel := c.limit(ctx, roundTimeout)
+	e.mu.Lock()
+	due = due[:min(len(due), max(e.budget(c), 0))]
+	e.mu.Unlock()
+
+	ctx, cancel := c.limit(ctx, timeout)
 	defer cancel()
 
-	// The scanner reads nothing else meanwhile.
-	ctx, cancel = c.limit(ctx, roundTimeout+2*logTimeout)
-	defer cancel()
+	var workers errgroup.Group
+	workers.SetLimit(mostAtOnce)
 
 	r := c.newRound()
 	for _, m := range due {
-		if inTime.Err() != nil || !e.hasBudget(c, true) {
-			return
-		}
-		e.examine(ctx, r, m.Fault)
+		workers.Go(func() error {
+			if ctx.Err() == nil {
+				e.examine(ctx, r, m.Fault, false)
+			}
+			return nil
+		})
 	}
+	_ = workers.Wait() // none fails
 }

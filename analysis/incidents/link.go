@@ -2,12 +2,14 @@ package incidents
 
 import (
 	"cmp"
+	"path"
 	"regexp"
 	"slices"
 	"time"
 
 	"fathom/analysis/faults"
 	"fathom/internal/finding"
+	"fathom/internal/logline"
 	"fathom/watchers/kinds"
 )
 
@@ -120,8 +122,8 @@ func follows(victim, cause time.Time) bool {
 	return !victim.IsZero() && !cause.IsZero() && delay >= -lead && delay <= lag
 }
 
-// bond is an error and a dependency. Faults with the same bond are one incident, even if the dependency looks healthy.
-type bond struct {
+// groupKey is an error and a dependency. Faults with the same key are one incident, even if the dependency looks healthy.
+type groupKey struct {
 	topic      string
 	dependency kinds.ObjectName
 }
@@ -136,11 +138,11 @@ func wordingOf(gist string) string {
 	return numbers.ReplaceAllString(wrappers.ReplaceAllString(gist, "$1"), "0")
 }
 
-func (m *member) bonds() (all []bond) {
+func (m *member) groupKeys() (all []groupKey) {
 	add := func(topic string, dependencies ...kinds.ObjectName) {
 		for _, name := range dependencies {
 			if name.Name != "" {
-				all = append(all, bond{topic, name})
+				all = append(all, groupKey{topic, name})
 			}
 		}
 	}
@@ -156,38 +158,43 @@ func (m *member) bonds() (all []bond) {
 		add(m.Symptom()+m.found.wording, pod.Workload)
 	}
 
-	switch class := m.found.Error.Class; {
-	case class.IsConnection(), class == "" && !m.found.Error.IsError:
+	err := m.found.Error
+	switch {
+	case err.Class.IsConnection(), !err.IsError:
 		add("", m.found.Culprit)
+	case err.Class.IsRejection(), err.Class == logline.NoSpace:
+		add(string(err.Class), m.found.Culprit)
+	case err.Path != "": // the same file may be mounted at different paths
+		add(string(err.Class)+path.Base(err.Path), m.found.Culprit)
 	default:
-		add(string(class), m.found.Culprit)
+		add(cmp.Or(m.found.Short, m.found.wording), m.found.Culprit)
 	}
 
 	// Where the error was not traced to one dependency, it has to be the same in its wording too.
-	if m.found.Error.IsError && !m.found.Error.IsBug() {
-		add(m.found.wording, m.found.Uses...)
+	if err.IsError && !err.IsBug() {
+		add(m.found.wording+err.Address()+err.Path, m.found.Uses...)
 	}
 
 	return all
 }
 
 func groupByDependency(members []*member) {
-	leaders := map[bond]*member{}
+	leaders := map[groupKey]*member{}
 
 	for _, m := range members {
 		if m.cause != nil {
 			continue
 		}
 
-		bonds := m.bonds()
-		for _, b := range bonds {
+		groupKeys := m.groupKeys()
+		for _, b := range groupKeys {
 			if leader := leaders[b]; leader != nil && m.leader == nil {
 				leader.CausedBy = cmp.Or(leader.CausedBy, b.dependency)
 				m.leader, m.CausedBy = leader, b.dependency
 			}
 		}
 
-		for _, b := range bonds {
+		for _, b := range groupKeys {
 			leaders[b] = cmp.Or(leaders[b], m.leader, m)
 		}
 	}

@@ -68,23 +68,26 @@ func (m *member) arrangeIncident() {
 		part.countAffected()
 	})
 
+	// A sort key has one number, so these are its digits: the urgency, 16 bits of reach, and 34 of the start in seconds.
 	const mostReach, lastSecond = 1<<16 - 1, 1<<34 - 1
 
 	reach := int64(min(max(m.Affected, 1), mostReach))
 	order := feed.SortKey{Number: int64(worst)<<50 | (mostReach-reach)<<34 | (lastSecond - min(max(m.Since.Unix(), 0), lastSecond))}
 
 	name := m.Namespace + " " + m.Name + " " + m.Of.Kind
-	culprit := cmp.Or(m.found.Culprit, m.Culprit)
-	m.Incident = name + " " + m.Symptom() + " " + string(m.found.Error.Class) + " " + culprit.Kind + " " + culprit.Name
+	m.incident = &identity{fault: faultKey{m.ObjectName(), m.Culprit, m.Symptom()}}
+	if m.found != unexamined && !m.found.lacksLog {
+		m.incident.trace = traceKey{known: true, class: m.found.Error.Class, culprit: m.found.Culprit}
+	}
 
 	position := 0
 	m.walk(func(part *member) {
-		part.Incident, part.Order = m.Incident, order
+		part.incident, part.Order = m.incident, order
 		part.Order.Text = name
 
 		if position++; part != m {
 			part.Order.Text = fmt.Sprintf("%s %06d", name, position)
-			part.nameCause(m)
+			part.nameCause()
 		}
 	})
 }
@@ -112,7 +115,7 @@ func (m *member) countAffected() {
 	m.Affected = len(slices.Compact(workloads))
 }
 
-func (m *member) nameCause(root *member) {
+func (m *member) nameCause() {
 	m.Depth = m.above().Depth + 1
 
 	if m.cause == nil {
@@ -120,12 +123,17 @@ func (m *member) nameCause(root *member) {
 		return
 	}
 
+	root := m.cause
+	for root.cause != nil {
+		root = root.cause
+	}
+
 	m.CausedBy, m.Step = m.cause.ObjectName(), ""
 	m.Because = "Caused by " + Describe(m.CausedBy)
 	if m.found.NeedsOnset {
 		m.Because = "Probably caused by " + Describe(m.CausedBy) + ", which failed at the same time"
 	}
-	if m.cause.cause != nil {
+	if root != m.cause {
 		m.Because += ", and that by " + Describe(root.ObjectName())
 	}
 	m.Because += " (" + root.Summary + ")."

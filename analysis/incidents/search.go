@@ -17,7 +17,8 @@ import (
 	"fathom/watchers/scan"
 )
 
-// examinationScan sorts after the finder's own scans, whose faults it examines.
+// examinationScan fills the examiner. As a scan it counts towards the list's progress, so that print waits for it. Scans
+// run in the order of their names, and this one examines the faults of the others.
 const examinationScan = "workload causes"
 
 // search keeps the incidents of one scope current, for all views that show them.
@@ -35,8 +36,9 @@ type search struct {
 
 	// These are guarded by the engine.
 	views, requests int
-	closedAt        time.Time     // by its last view
-	turn            watchers.Turn // at that time
+	stopExpiry      context.CancelFunc // while it is closed
+	closedAt        time.Time          // by its last view
+	turn            watchers.Turn      // at that time
 }
 
 func startSearch(g *run.Group, c Cluster, e *examiner, scope Scope, request *faults.Request) *search {
@@ -75,7 +77,7 @@ func (s *search) link(now time.Time) []*member {
 	all := s.finder.All(now)
 	s.judging.Unlock()
 
-	return link(all, s.examiner.lookup(s.cluster))
+	return link(all, s.examiner.lookup)
 }
 
 // Each implements [scan.Analyzer].
@@ -93,14 +95,19 @@ func (s *search) Each(in watchers.Inputs, put func(*Entry)) {
 	}
 	s.unreadLogs.Store(unread)
 
-	if hasNew && s.request.Load() != nil && s.examiner.hasBudget(s.cluster, false) { // it need not wait for the scan's turn
-		s.finder.Changed(schema.GroupResource{Resource: examinationScan})
+	if hasNew && s.request.Load() != nil && s.examiner.hasBudget(s.cluster) { // it need not wait for the scan's turn
+		s.finder.Soon(schema.GroupResource{Resource: examinationScan})
 	}
 }
 
 func (s *search) examine(ctx context.Context) (faults.Scanned, error) {
 	if s.request.Load() != nil && s.awaitWatches(ctx) && !s.cluster.Hub.Health().Down {
-		s.examiner.examineDue(ctx, s.cluster, s.link(s.cluster.Hub.Now()))
+		timeout := 15 * time.Second    // the scanner reads nothing else meanwhile
+		if !s.finder.Progress().Done { // print may be waiting, for ten seconds in all
+			timeout = 4 * time.Second
+		}
+
+		s.examiner.examineDue(ctx, s.cluster, s.link(s.cluster.Hub.Now()), timeout)
 	}
 
 	return faults.Scanned{}, nil

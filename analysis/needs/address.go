@@ -46,6 +46,9 @@ var (
 		"AUDIENCE", "DOMAIN", "SUFFIX", "SAN", "SANS", "CN", "SNI", "CERT", "SERVERNAME",
 		"COMMONNAME", "MAIL", "EMAIL", "PASS", "PASSWORD", "SECRET", "TOKEN", "KEY")
 
+	// Such an address is handed to browsers or to other programs.
+	forOthers = sets.New("REDIRECT", "CALLBACK", "PUBLIC", "EXTERNAL", "CORS", "ORIGIN")
+
 	certificateWords = sets.New("TLS", "SSL", "COMMON")
 
 	notServices   = sets.New("localhost", "true", "false", "none", "null", "auto")
@@ -79,7 +82,7 @@ func parseAddresses(variable, value string) (all []address) {
 		a.port, a.scheme = match[2], scheme
 
 		isDialled := networkSchemes.Has(scheme) || scheme == "" && (hostWords.Has(lastWord) || a.port != "" && endpointWords.Has(lastWord))
-		a.dialled = isDialled || a.port != ""
+		a.dialled = (isDialled || a.port != "") && !forOthers.HasAny(words...)
 
 		if ok && (a.qualified || isDialled) {
 			all = append(all, a)
@@ -148,6 +151,9 @@ func parseHost(host string) (a address, ok bool) {
 func (a address) locate(namespace, variable string, settings map[string]setting) address {
 	a.service.Namespace = cmp.Or(a.service.Namespace, namespace)
 	a.inDoubt = settings[variable].shadowed
+
+	feature, _, _ := strings.Cut(variable, "_")
+	a.dialled = a.dialled && !slices.Contains([]string{"false", "0", "no"}, strings.ToLower(settings[feature+"_ENABLED"].value))
 
 	a.source = "environment variable " + variable
 	if from := settings[variable].configMap; from != "" {

@@ -16,9 +16,15 @@ var dialingCommands = []*regexp.Regexp{
 	regexp.MustCompile(`(?:/dev/tcp/|wait-for\S* +)([a-z][\w.-]*)[/:](\d+)`),
 }
 
+// notAddresses matches comments, and the credentials in a URL, which may contain what separates words.
+var notAddresses = regexp.MustCompile(`(?m)(://)\S*@|^\s*#.*`)
+
 // argumentAddresses returns the addresses in a container's command and arguments, which may be a script.
 func argumentAddresses(c *corev1.Container) (all []address) {
-	line := strings.Join(slices.Concat(c.Command, c.Args), " ")
+	var line string
+	for _, argument := range slices.Concat(c.Command, c.Args) {
+		line += notAddresses.ReplaceAllString(argument, "$1") + " "
+	}
 	words := strings.FieldsFunc(line, func(r rune) bool { return strings.ContainsRune(" \t\n\"';", r) })
 
 	for i, word := range words {

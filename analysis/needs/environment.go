@@ -27,7 +27,8 @@ func environmentsOf(spec *corev1.PodSpec) (all []environment) {
 
 		for _, v := range c.Env {
 			overrides := len(c.EnvFrom) > 0 || slices.ContainsFunc(env.variables, func(w corev1.EnvVar) bool { return w.Name == v.Name })
-			if overrides || configMapKey(v) != nil || strings.HasSuffix(v.Name, "PORT") || parseAddresses(v.Name, v.Value) != nil {
+			qualifies := strings.HasSuffix(v.Name, "PORT") || strings.HasSuffix(v.Name, "_ENABLED")
+			if overrides || qualifies || configMapKey(v) != nil || parseAddresses(v.Name, v.Value) != nil {
 				env.variables = append(env.variables, v)
 			}
 		}

@@ -18,6 +18,7 @@ type Trace struct {
 	Backends  []kinds.ObjectName // the workloads behind it
 	Target    string             // the port at their pods, if it is known
 	Pod       string             // one of theirs
+	Alias     string             // its externalName
 	ToItself  bool
 	Obstacles []Obstacle // in the order in which a connection meets them
 }
@@ -38,6 +39,9 @@ type Obstacle struct {
 
 // Trace follows a connection from a pod. The port may be empty.
 func (t *Tracer) Trace(ctx context.Context, from *corev1.Pod, host, port string) Trace {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
 	client, to := projectPod(from), Target{Host: host, Port: port}
 
 	s := t.findService(ctx, from.Namespace, to)
@@ -107,7 +111,7 @@ func (t *Tracer) bestHops(client *pod, s *service, to Target) (best []*Hop) {
 func (t *Tracer) describeService(s *service, client *pod, to Target) Trace {
 	selected := only(t.cluster().pods[s.Namespace], s.selects)
 
-	way := Trace{Service: s.name(), ToItself: s.selects(client), Backends: workloadsOf(selected)}
+	way := Trace{Service: s.name(), Alias: s.ExternalName, ToItself: s.selects(client), Backends: workloadsOf(selected)}
 	if len(selected) > 0 {
 		way.Pod = slices.MinFunc(selected, compareClients).Name
 	}
@@ -166,7 +170,7 @@ func (t *Tracer) obstacleAt(ctx context.Context, hop *Hop, client *pod, s *servi
 	case hop.Stage == atEndpoints:
 		o.Short, o.Failing = subject+" has no usable endpoint", []kinds.ObjectName{hop.Object}
 	default:
-		o.Short = "the mesh rejects connections to " + address
+		o.Short = address + " fails at the " + hop.Stage
 	}
 
 	return o, true

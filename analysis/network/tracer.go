@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
@@ -20,8 +21,9 @@ import (
 )
 
 // Tracer applies the rules of [Path] without a watch. It reads what a connection needs when that is first asked for, and
-// never again, so it is for one scan. It is not safe for concurrent use.
+// never again, so it is for one scan. [Tracer.Trace] and [Tracer.ReadAllNamespaces] are safe for concurrent use.
 type Tracer struct {
+	mu      sync.Mutex
 	lists   lists
 	current *cluster // nil after a read
 
@@ -30,7 +32,7 @@ type Tracer struct {
 	sampled       sets.Set[kinds.ObjectName] // Services with more pods than were read
 	enforcement   *netpol.Enforcement
 
-	templates map[string][]backer // by namespace
+	templates map[string][]backendWorkload // by namespace
 	estimates podIndex
 }
 
@@ -40,7 +42,7 @@ type queryKey struct{ resource, namespace, labels, fields string }
 func NewTracer(r watchers.Reader) *Tracer {
 	return &Tracer{
 		lists: lists{Lists: scan.Lists{Reader: r, Now: r.Now()}, once: map[string]listing{}},
-		asked: sets.New[queryKey](), sampled: sets.New[kinds.ObjectName](), templates: map[string][]backer{},
+		asked: sets.New[queryKey](), sampled: sets.New[kinds.ObjectName](), templates: map[string][]backendWorkload{},
 	}
 }
 
@@ -85,6 +87,9 @@ var policyResource = networkingv1.SchemeGroupVersion.WithResource("networkpolici
 // ReadAllNamespaces saves requests if many namespaces will be asked about, and finds Services by their IP address or in
 // the wrong namespace. If that is forbidden, namespaces are still read one by one. Call it before any other method.
 func (t *Tracer) ReadAllNamespaces(ctx context.Context) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
 	if !t.isFirst(queryKey{}) {
 		return
 	}

@@ -1,6 +1,7 @@
 package network
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -43,30 +44,30 @@ func (t *Tracer) findUnserved(ctx context.Context, s *service) Obstacle {
 
 func (t *Tracer) explainMissingPods(ctx context.Context, s *service, o *Obstacle) {
 	selector := labels.SelectorFromValidatedSet(s.Selector)
-	backers := only(t.backersIn(ctx, s.Namespace), func(b backer) bool { return selector.Matches(b.labels) })
+	backends := only(t.backendsIn(ctx, s.Namespace), func(b backendWorkload) bool { return selector.Matches(b.labels) })
 
-	for _, b := range only(backers, func(b backer) bool { return b.replicas > 0 }) {
+	for _, b := range only(backends, func(b backendWorkload) bool { return b.replicas > 0 }) {
 		o.Failing = append(o.Failing, b.name)
 	}
 
 	switch {
-	case len(backers) == 0:
+	case len(backends) == 0:
 		o.Short = "Service " + s.Name + " selects no pod"
 		o.Why = "No pod matches the selector of " + called(s.name()) + " (" + selector.String() + ")."
 
 	case len(o.Failing) == 0:
-		idle := backers[0].name
+		idle := backends[0].name
 		o.Object, o.Short = idle, idle.Kind+" "+idle.Name+" is scaled to 0"
 		o.Why = called(s.name()) + " has no pods, because " + o.Short + "."
 
-		if o.IsSetting = !slices.ContainsFunc(backers, func(b backer) bool { return t.mayWake(ctx, b) }); o.IsSetting {
+		if o.IsSetting = !slices.ContainsFunc(backends, func(b backendWorkload) bool { return t.mayWake(ctx, b) }); o.IsSetting {
 			o.Fix = "Scale " + called(idle) + " up."
 		}
 	}
 }
 
-// backer is a workload that a Service may be meant for.
-type backer struct {
+// backendWorkload is a workload that a Service may be meant for.
+type backendWorkload struct {
 	name      kinds.ObjectName
 	labels    labels.Set // of its pods
 	replicas  int32
@@ -86,17 +87,17 @@ func isManaged(o watchers.Object) bool {
 	return len(o.GetOwnerReferences()) > 0
 }
 
-func (t *Tracer) backersIn(ctx context.Context, namespace string) []backer {
+func (t *Tracer) backendsIn(ctx context.Context, namespace string) []backendWorkload {
 	if all, read := t.templates[namespace]; read {
 		return all
 	}
 
-	var all []backer
+	var all []backendWorkload
 	for _, gvr := range []schema.GroupVersionResource{kinds.Deployments(), kinds.StatefulSets(), kinds.DaemonSets()} {
 		of := kinds.ResourceOf(gvr)
 
 		t.lists.Reader.List(ctx, watchers.Query{GVR: gvr, Namespace: namespace}, watchers.AsTyped(of.Kind, nil, func(o watchers.Object) {
-			b := backer{name: of.NameOf(o), replicas: 1, isManaged: isManaged(o)}
+			b := backendWorkload{name: of.NameOf(o), replicas: 1, isManaged: isManaged(o)}
 
 			switch o := o.(type) {
 			case *appsv1.Deployment:
@@ -116,7 +117,7 @@ func (t *Tracer) backersIn(ctx context.Context, namespace string) []backer {
 
 // mayWake reports whether something may scale a workload up from 0. An HPA does so only with minReplicas 0; otherwise
 // it takes 0 for maintenance (ScalingDisabled). KEDA does it itself, and owns an HPA for the rest.
-func (t *Tracer) mayWake(ctx context.Context, b backer) bool {
+func (t *Tracer) mayWake(ctx context.Context, b backendWorkload) bool {
 	known, err := t.lists.Reader.Resources(ctx)
 	if b.isManaged || err != nil {
 		return true
@@ -132,7 +133,9 @@ func (t *Tracer) mayWake(ctx context.Context, b backer) bool {
 			least, isSet, _ := unstructured.NestedInt64(scaler.Object, "spec", "minReplicas")
 			fromZero := isSet && least == 0 || resource.Group != "autoscaling" || len(scaler.GetOwnerReferences()) > 0
 
-			return fromZero && watchers.TextAt(scaler.Object, "spec", "scaleTargetRef", "name") == b.name.Name
+			kind := cmp.Or(watchers.TextAt(scaler.Object, "spec", "scaleTargetRef", "kind"), "Deployment")
+
+			return fromZero && kind == b.name.Kind && watchers.TextAt(scaler.Object, "spec", "scaleTargetRef", "name") == b.name.Name
 		}
 
 		scalers, read := watchers.ListObjects(ctx, t.lists.Reader, watchers.Query{GVR: resource.GVR(), Namespace: b.name.Namespace})

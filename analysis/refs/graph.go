@@ -26,7 +26,7 @@ type Graph struct {
 	// Read has the kinds of which all objects are here, and whether they have namespaces. Set it before adding objects.
 	Read map[schema.GroupKind]bool
 
-	services map[label][]*kinds.ServiceRow // by the first label of the selector
+	services map[label][]*kinds.ServiceRow // by one label of the selector
 	selected map[name][]name               // by the service; nil until it is needed
 }
 

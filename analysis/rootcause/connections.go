@@ -23,7 +23,12 @@ const mostCalls = 8
 
 // calls returns the addresses in the environment and the arguments of the failing container.
 func (in *inquiry) calls(ctx context.Context) []needs.Call {
-	return needs.Calls(ctx, in.reader, in.Pod.Namespace, &corev1.PodSpec{Containers: []corev1.Container{*in.container}})
+	if in.called == nil {
+		spec := &corev1.PodSpec{Containers: []corev1.Container{*in.container}}
+		in.called = append([]needs.Call{}, needs.Calls(ctx, in.reader, in.Pod.Namespace, spec)...)
+	}
+
+	return in.called
 }
 
 func (in *inquiry) trace(ctx context.Context, host, port string) network.Trace {
@@ -52,6 +57,8 @@ func (in *inquiry) failedConnection(ctx context.Context) Finding {
 
 	found := Finding{Culprit: in.server(way), Why: origin}
 	switch backends := describeBackends(way); {
+	case way.Alias != "":
+		found.Why = sentences(origin, describe(way.Service)+" has the externalName "+way.Alias+".")
 	case way.Service.Name == "" && in.err.Class == logline.Lookup:
 		found.Why = sentences(origin, "The name is not that of a Service.")
 	case way.Service.Name == "":
@@ -76,6 +83,10 @@ func (in *inquiry) failedConnection(ctx context.Context) Finding {
 // unnamedServer is for an error without an address. If nothing is in the way, only a single candidate is worth naming.
 func (in *inquiry) unnamedServer(ctx context.Context) Finding {
 	found := in.failingCall(ctx, func(needs.Call) bool { return true })
+	if in.mayHaveSecretAddress(ctx) && !in.isWaiting() {
+		found.NeedsOnset, in.uses = true, nil
+		return found
+	}
 	if found.Why != "" || in.err.Class == logline.Lookup {
 		return found
 	}
@@ -125,7 +136,7 @@ func (in *inquiry) explainingObstacle(way network.Trace) (network.Obstacle, bool
 		case logline.Lookup:
 			fits = obstacle.OnLookup
 		case logline.Refused: // so the name was resolved, although pg_isready says the same of every failure
-			fits = !obstacle.OnLookup || len(way.Obstacles) == 1
+			fits = !obstacle.OnLookup || slices.Contains(obstacle.Failing, way.Service) || strings.HasSuffix(in.err.Line, "no response")
 		default:
 			fits = !obstacle.OnlyIfRefused
 		}

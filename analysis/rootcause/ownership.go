@@ -32,10 +32,12 @@ func (in *inquiry) lacksCapability(name corev1.Capability) bool {
 // privilegedCall matches what only root or a file's owner may do, whatever the file's group and mode are.
 var privilegedCall = regexp.MustCompile(`(?i)\b(l?chown|chmod|set(?:res|e)?[ug]id|setgroups|initgroups)\b|chang\w+ (?:ownership|permissions)`)
 
+var executesFile = regexp.MustCompile(`\bexec:? (line \d+: )?\\*"?/`)
+
 func (in *inquiry) deniedPath(ctx context.Context) Finding {
 	p := in.placeOf(in.err.Path)
 	mode, field := p.mode()
-	executes := strings.Contains(in.err.Line, "exec") || strings.Contains(in.Row.Exit+in.Row.Message, "exit code 126")
+	executes := executesFile.MatchString(in.err.Line) || strings.Contains(in.Row.Exit+in.Row.Message, "exit code 126")
 
 	switch call := privilegedCall.FindString(in.err.Line); {
 	case call != "" && in.user() != 0:

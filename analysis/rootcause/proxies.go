@@ -3,14 +3,22 @@ package rootcause
 import (
 	"context"
 	"net/url"
+	"regexp"
 	"strings"
 
 	"golang.org/x/net/http/httpproxy"
 )
 
+// fromProxy matches the answers of an HTTP proxy, and the errors that name one.
+var fromProxy = regexp.MustCompile(`(?i)\b(403|50[234])\b|proxy`)
+
 // proxiedCall finds an HTTP proxy that gets the requests for a Service. A proxy outside the cluster cannot resolve its
 // name. Go's reading of no_proxy is among the most lenient, so other programs use the proxy too.
 func (in *inquiry) proxiedCall(ctx context.Context) Finding {
+	if !fromProxy.MatchString(in.err.Line) {
+		return Finding{}
+	}
+
 	byName := map[string]setting{}
 	for _, s := range in.allSettings(ctx) {
 		byName[strings.ToLower(s.variable)] = s

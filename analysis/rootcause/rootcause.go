@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/analysis/needs"
 	"fathom/analysis/network"
 	"fathom/internal/logline"
 	"fathom/watchers"
@@ -61,7 +62,8 @@ type inquiry struct {
 	container *corev1.Container
 	err       logline.Failure
 
-	settings []setting // nil until they are read
+	settings []setting    // nil until they are read
+	called   []needs.Call // likewise
 	uses     []kinds.ObjectName
 }
 
@@ -93,7 +95,7 @@ var rules = []rule{
 	onError((*inquiry).missingFile, logline.NoSuchFile),
 	onError((*inquiry).fullVolume, logline.NoSpace),
 	onError((*inquiry).takenPort, logline.AddressInUse),
-	onError((*inquiry).proxiedCall, logline.Unavailable, logline.Forbidden),
+	onError((*inquiry).proxiedCall, logline.Unavailable, logline.Forbidden, logline.Lookup, logline.Refused, logline.Timeout),
 	onError((*inquiry).failedConnection, logline.Lookup, logline.Refused, logline.Timeout, logline.Unavailable),
 	onError((*inquiry).rejectedConnection, logline.TLS, logline.Authentication, logline.Forbidden),
 	{find: (*inquiry).wrongFile},

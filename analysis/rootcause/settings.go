@@ -32,10 +32,8 @@ func (s setting) String() string {
 	from := s.source.Kind + " " + s.source.Name
 
 	switch {
-	case s.variable != "" && s.source.Name != "":
-		return "environment variable " + s.variable + " (" + from + ")"
 	case s.variable != "":
-		return "environment variable " + s.variable
+		return "environment variable " + s.withSource()
 	case s.key != "":
 		return "key " + s.key + " of " + from
 	case s.source.Name != "":
@@ -43,6 +41,21 @@ func (s setting) String() string {
 	default:
 		return "the container's command or args"
 	}
+}
+
+func (s setting) withSource() string {
+	if s.source.Name == "" {
+		return s.variable
+	}
+
+	return s.variable + " (" + s.source.Kind + " " + s.source.Name + ")"
+}
+
+var addressName = regexp.MustCompile(`(?i)^$|url|uri|dsn|host|addr|endpoint|connection`)
+
+// mayHaveSecretAddress reports whether the container may call something that only a Secret names.
+func (in *inquiry) mayHaveSecretAddress(ctx context.Context) bool {
+	return slices.ContainsFunc(in.allSettings(ctx), func(s setting) bool { return s.source.Kind == "Secret" && addressName.MatchString(s.variable) })
 }
 
 // allSettings returns the variables that take effect, then the arguments, and then the files.
@@ -163,6 +176,7 @@ func (in *inquiry) wrongFile(context.Context) Finding {
 
 var (
 	variableName = regexp.MustCompile(`\b[A-Z][A-Z\d]*(?:_[A-Z\d]+)*\b`)
+	errorCode    = regexp.MustCompile(`^(ERR|E|FATAL|MISSING|INVALID)_|_(ERROR|FAILED|EXCEPTION)$`)
 	isMissing    = regexp.MustCompile(`(?i)KeyError|not (set|specified|defined)|unbound|required|missing|must (be set|specify)|placeholder|empty`)
 
 	// What a program quotes, or calls a flag, is what it has read.
@@ -193,7 +207,8 @@ func (in *inquiry) wrongSetting(ctx context.Context) Finding {
 				return blame(s, "The error names "+s.String()+".")
 			}
 		}
-		if strings.Contains(name, "_") && in.err.Class == logline.Configuration && isMissing.MatchString(message) {
+		isVariable := strings.Contains(name, "_") && !errorCode.MatchString(name)
+		if isVariable && in.err.Class == logline.Configuration && isMissing.MatchString(message) && !strings.Contains(message, " --") {
 			return in.unsetVariable(ctx, name)
 		}
 	}
@@ -218,7 +233,7 @@ func (in *inquiry) unsetVariable(ctx context.Context, name string) Finding {
 		case s.variable == "" && s.key == "" && s.source.Name != "":
 			unknown, culprit = append(unknown, s.String()), s.source
 		case sharesWord:
-			similar, culprit = append(similar, strings.TrimPrefix(s.String(), "environment variable ")), cmp.Or(culprit, s.source)
+			similar, culprit = append(similar, s.withSource()), cmp.Or(culprit, s.source)
 		}
 	}
 

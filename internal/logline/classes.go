@@ -56,6 +56,7 @@ func httpStatus(codes string) string {
 // testdata/errors has the real output behind it.
 var classes = sync.OnceValue(func() []classRow {
 	return []classRow{
+		row("", `lock wait timeout`, `QueuePool limit`, `statement timeout`), // the server was reached
 		row(NoSpace, `no space left`, `\bENOSPC\b`, `disk quota exceeded`, `disk (?:is )?full`),
 		row(ReadOnly, `read-?only file ?system`, `\bEROFS\b`),
 		row(AddressInUse, `address (?:already )?in use`, `EADDRINUSE`, `port \d+ (?:is|was) already in use`),
@@ -79,17 +80,18 @@ var classes = sync.OnceValue(func() []classRow {
 			`does not support SSL`),
 		row(Refused, `connection refused`, `ECONNREFUSED`, `connection to \S+ refused`, `no response$`),
 		row(Timeout, `timed out`, `i/o timeout`, `timeout (?:expired|exceeded|of \d+)`, `deadline exceeded`, `ETIMEDOUT`,
-			`(?:connect|connection|socket|read) ?timeout\b(?:[^=:]|$)`, `Timeout(?:Error|Exception)`, `no route to host`, `E(?:HOST|NET)UNREACH`,
+			`(?:connect|connection|socket|read) ?timeout(?:$|[.,;)"]| after| while)`, `Timeout(?:Error|Exception)`, `no route to host`, `E(?:HOST|NET)UNREACH`,
 			`(?:network|host) is unreachable`),
 		row(Unavailable, `(?:cannot|can't|could not|couldn't|unable to|failed to) (?:connect|reach)`, `connection (?:attempt )?(?:failed|reset)`,
-			`ECONNRESET`, `bad gateway`, `unavailable`, `unreachable`, `too many (?:clients|connections)`, `communications link failure`,
+			`ECONNRESET`, `bad gateway`, `(?:service|server|is|code =) (?:temporarily )?unavailable`, `unreachable`,
+			`too many (?:clients|connections)`, `communications link failure`,
 			httpStatus("50[234]")),
 		row(Configuration, `(?:unknown|unrecognized|unresolved|invalid|bad|illegal) (?:\S+ )?(?:flag|command|option|directive|parameter|variable|argument|value|config|port|url)`,
 			`not defined: -`, `syntax ?error`, `invalid (?:syntax|character|literal)`, `strconv\.`, `NumberFormatException`,
 			`(?:yaml|json|toml)\b.{0,30}(?:error|exception|line \d|cannot)`, `(?:yaml|json)\w*(?:error|exception)`,
 			`config\w* (?:file )?error`, `contains errors`, `(?:cannot|can't|could not|failed to|unable to|error) pars(?:e|ing)`,
 			`unbound variable`, `(?:is|parameter|variable|null or) not (?:set|specified)`, `must be (?:set|specified)`, `is required`,
-			`missing (?:required|env)`, `environment variable`, `resolve placeholder`,
+			`missing (?:required|env)`, `environment variable.* (?:not|missing|empty)`, `resolve placeholder`,
 			`(?-i:KeyError: '[A-Z][A-Z\d_]+')`, ` in /\S+\.conf:\d+$`),
 	}
 })

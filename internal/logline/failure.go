@@ -24,6 +24,11 @@ var (
 	// What a program logged before one of these is not why it crashed.
 	programBug = regexp.MustCompile(`runtime error|NullPointer|OutOfBounds|OutOfMemory|\b(Type|Attribute|Reference|Name|Index|Import|ModuleNotFound)Error`)
 
+	// A last error like this only says that the program ends. Any other one is the cause, whatever came before it.
+	givesUp = regexp.MustCompile(`(?i)\b(g[ia]v\w+ up|exiting|abort\w*|will exit|shutting down|attempts|retries|non-zero exit|connect\w*)\b|` +
+		`(failed to|could not|cannot|unable to) (start|bind|create (any|the)|initiali[sz]e)|(startup|initiali[sz]ation|fetch) failed`)
+
+	recovery = regexp.MustCompile(`(?i)\b((re)?connected to|successfully connected|connection (re-?)?established)\b`)
 	survived = regexp.MustCompile(`(?i)\b(ignor(ed|ing)|continuing|going on|skipping|falling back|using defaults?)\b|: info: `)
 	farewell = regexp.MustCompile(`(?i)^\W*(exiting|exit (status|code) \d+|shutting down|terminated|aborted|bye|done|Node\.js v[\d.]+)?\W*$`)
 )
@@ -55,16 +60,42 @@ func FindFailure(lines []string) Failure {
 		}
 	}
 
+	if at := findRecovery(lines, best); at >= 0 {
+		return FindFailure(lines[at:])
+	}
+
 	switch {
 	case best >= 0:
 		return describeFailure(lines, best, nearby)
 	case cause >= 0:
 		return Classify(lines[cause])
-	case len(messages) > 0:
+	case len(messages) > 0 && !isBareValue(lines, messages):
 		return Failure{Line: strings.TrimSpace(lines[messages[len(messages)-1]])}
 	default:
 		return Failure{}
 	}
+}
+
+// findRecovery returns the line that reports a connection after the one that reports its failure, or -1.
+func findRecovery(lines []string, failed int) int {
+	if failed < 0 || !Classify(lines[failed]).Class.IsConnection() {
+		return -1
+	}
+
+	for i := len(lines) - 1; i > failed; i-- {
+		if recovery.MatchString(lines[i]) && weigh(lines[i]) == noEvidence {
+			return i
+		}
+	}
+
+	return -1
+}
+
+// isBareValue reports whether the last message is what the one before has announced, as a generated password is. Masking
+// goes line by line, and cannot know that.
+func isBareValue(lines []string, messages []int) bool {
+	n := len(messages)
+	return n > 1 && strings.HasSuffix(strings.TrimSpace(lines[messages[n-2]]), ":") && len(strings.Fields(lines[messages[n-1]])) == 1
 }
 
 // nearbyMessages returns the lines that may have the error: the cause, and then those around it from the last to the first.
@@ -76,7 +107,12 @@ func nearbyMessages(lines []string, messages []int, cause int) (nearby []int) {
 		}
 
 		position, _ := slices.BinarySearch(messages, cause)
-		first = position - beforeCause
+		first = position
+
+		mayBeProse := weigh(lines[cause]) == errorEvidence && levelOfRecord(lines[cause]) == Unknown // as curl adds to its error
+		if class, _ := classOf(lines[cause]); class != "" || mayBeProse || givesUp.MatchString(lines[cause]) {
+			first -= beforeCause
+		}
 	}
 
 	for _, i := range slices.Backward(messages[max(first, 0):]) {

@@ -38,7 +38,9 @@ const (
 	ipv4     = `(\d{1,3}(?:\.\d{1,3}){3})`
 	anyHost  = `(\w(?:[\w.-]*\w)?)`
 	quote    = `\\*["'‘]`
-	andPort  = `(?::(\d{1,5})\b)?`
+	// NAME:NUMBER is also how loggers write a source position.
+	afterDialing = `(?:^|(?i:\b(?:to|at|tcp[46]?|udp|with|host|addr|address|server|endpoint|master|refused|out|reach|connect\w*)|(?-i:\bE[A-Z]{4,}))[\s"':=(]{1,3})`
+	andPort      = `(?::(\d{1,5})\b)?`
 )
 
 // In each pattern, the first group is the host, and the second the port. Names come before IP addresses.
@@ -52,7 +54,7 @@ var (
 	addresses = compileAll(
 		`(?:server (?:at|on) |host=|host )`+quote+anyHost+andPort,
 		`\w://(?:[^\s/@]*@)?`+anyHost+andPort,
-		`(?:^|[\s"'(=\[])`+hostName+`(?:/[\d.]+)?:(\d{2,5})\b`,
+		afterDialing+hostName+`(?:/[\d.]+)?:(\d{2,5})\b`,
 		`\b(?:to|with) `+anyHost+`(?: \([^)]*\))?,? port (\d+)`,
 		`->`+ipv4+andPort, // Go puts the local address first
 		`\b`+ipv4+andPort,
@@ -61,8 +63,11 @@ var (
 		`\b([\w.-]+\.svc\b[\w.]*\w|[\w.-]+\.svc\b)`,
 	)
 
-	// These are the names and addresses of something else: source files, and the request that a proxy was serving.
-	notTargets = regexp.MustCompile(`[\w/.-]+\.(?:go|py|js|ts|java|rb|rs|php|c|cc|conf):\d+|, client: [^,]*|, host: "[^"]*"|node:[\w/]+:\d+`)
+	// These are the addresses of something else: source files, documentation, the request that a proxy was serving, and
+	// the URL of a request that has failed at its proxy.
+	notTargets = regexp.MustCompile(`[\w/.-]+\.(?:go|py|js|ts|java|kt|scala|cs|rb|rs|php|c|cc|cpp|conf):\d+|node:[\w/]+:\d+|` +
+		`(?i:\b(?:see|visit|check|docs?|documentation|details|information|info|help|background|refer)\b[a-z :,]{0,30}https?://\S+)|` +
+		`, client: [^,]*|, host: "[^"]*"|^.*proxyconnect |<masked, [^>]*>`)
 
 	namedPort    = regexp.MustCompile(`(?i)\bport\W{1,3}(\d{1,5})\b`)
 	listenedPort = regexp.MustCompile(`(?:[\s*\]"]|::|\d\.\d+|localhost):(\d{1,5})\b|', (\d+)\)`)

@@ -9,7 +9,7 @@ import (
 // words Bearer and Basic.
 func credentials(s string, spans []span) []span {
 	if strings.IndexByte(s, '@') >= 0 {
-		spans = userinfo(s, spans)
+		spans = mistakenPorts(s, userinfo(s, spans))
 	}
 	for i := past(s, "earer", 0); i > 0; i = past(s, "earer", i) {
 		if i > 5 && s[i-6]|0x20 == 'b' && i < len(s) && !inToken[s[i]] {
@@ -26,6 +26,18 @@ func credentials(s string, spans []span) []span {
 				spans = append(spans, p)
 				i = p.to
 			}
+		}
+	}
+	return spans
+}
+
+// mistakenPorts finds what precedes a / or # in a password, which Go's URL parser takes for the port and quotes.
+func mistakenPorts(s string, spans []span) []span {
+	const lead = `invalid port ":`
+
+	for i := past(s, lead, 0); i > 0; i = past(s, lead, i) {
+		if n := strings.IndexByte(s[i:], '"'); n > 0 && s[i] != '<' { // not a mask
+			spans = append(spans, span{i, i + n})
 		}
 	}
 	return spans

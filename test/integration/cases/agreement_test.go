@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -20,8 +21,8 @@ import (
 
 // printedRow is what a view says of an object in JSON.
 type printedRow struct {
-	UID, Kind, Namespace, Name   string
-	Verdict, Why, Problem, Cause string
+	UID, Kind, Namespace, Name             string
+	Verdict, Why, Problem, Cause, CausedBy string
 }
 
 // checkAgreement compares each fault with the object's list, its tree and its preview. Each list has to come to its verdict
@@ -59,7 +60,7 @@ func checkAgreement(ctx context.Context, t *testing.T, env *views.Env) {
 				return r.Name == fault.Name && r.Namespace == fault.Namespace && (r.Kind == "" || r.Kind == fault.Kind)
 			})
 
-			if i < 0 || rows[i].Verdict != fault.Verdict || !strings.Contains(fault.Why, rows[i].Problem) {
+			if i < 0 || rows[i].Verdict != fault.Verdict || !strings.Contains(fault.Why, cmp.Or(rows[i].Problem, rows[i].Why)) {
 				t.Errorf("%s disagrees with %+v: %+v", command, fault, rows[max(i, 0):i+1])
 			}
 		}
@@ -67,6 +68,11 @@ func checkAgreement(ctx context.Context, t *testing.T, env *views.Env) {
 		preview := openPreview(t, catalog, pane.Object{GVR: resource.GVR(), Kind: fault.Kind, Namespace: fault.Namespace, Name: fault.Name})
 		if v := preview.(interface{ Verdict() finding.Verdict }).Verdict(); v.Health.String() != fault.Verdict || v.Cause != fault.Cause {
 			t.Errorf("the preview disagrees with %+v: %+v", fault, v)
+		}
+
+		hasRow := slices.ContainsFunc(rowsOf("faults -A"), func(r printedRow) bool { return r.Kind+" "+r.Namespace+"/"+r.Name == fault.CausedBy })
+		if frame := testviews.Frame(preview, 120, 60); hasRow && !strings.Contains(frame, "Cause: "+fault.CausedBy) {
+			t.Errorf("the preview of %s does not lead to %s:\n%s", fault.Name, fault.CausedBy, frame)
 		}
 	}
 }

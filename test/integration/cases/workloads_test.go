@@ -26,17 +26,17 @@ import (
 
 // workload is an item of the section "workloads": a Deployment with the label app=NAME and one pod, created a day ago.
 type workload struct {
-	Name, Namespace string // shop by default
-	Labels          map[string]string
-	State           string          // ready by default; or crashing, unready, waiting (for its init container) or zero
-	For             metav1.Duration // how long it has been in that state; 10m by default
-	Port            int32           // gives it a Service of its name, at 10.96.0.N for the Nth item
-	Container       corev1.Container
-	Pod             corev1.PodSpec
-	Log             string
+	Name, Namespace  string // shop by default
+	Labels           map[string]string
+	State            string          // ready by default; or crashing, unready, waiting (for its init container) or zero
+	For              metav1.Duration // how long it has been in that state; 10m by default
+	Port             int32           // gives it a Service of its name, at 10.96.0.N for the Nth item
+	Container        corev1.Container
+	Pod              corev1.PodSpec
+	Log, PreviousLog string
 }
 
-// withLogs is an origin with saved logs, by NAMESPACE/POD.
+// withLogs is an origin with saved logs, by NAMESPACE/POD/PREVIOUS.
 type withLogs struct {
 	*testorigin.Origin
 	logs map[string]string
@@ -44,8 +44,8 @@ type withLogs struct {
 
 func (o withLogs) Offers() watchers.Capabilities { return o.Origin.Offers() | watchers.Logs }
 
-func (o withLogs) OpenLog(namespace, pod, _ string, _ bool) (io.ReadCloser, error) {
-	if log := o.logs[namespace+"/"+pod]; log != "" {
+func (o withLogs) OpenLog(namespace, pod, container string, previous bool) (io.ReadCloser, error) {
+	if log := o.logs[fmt.Sprint(namespace, "/", pod, "/", previous)]; log != "" && container == "app" {
 		return io.NopCloser(strings.NewReader(log + "\n")), nil
 	}
 
@@ -73,7 +73,8 @@ func (o withLogs) expandWorkloads(t *testing.T, text []byte) (manifests []string
 			must(t, err)
 			manifests = append(manifests, string(encoded))
 		}
-		o.logs[w.Namespace+"/"+w.podName()] = w.Log
+		o.logs[w.Namespace+"/"+w.podName()+"/false"] = w.Log
+		o.logs[w.Namespace+"/"+w.podName()+"/true"] = w.PreviousLog
 	}
 
 	return manifests

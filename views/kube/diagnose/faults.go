@@ -25,8 +25,9 @@ import (
 // faultList shows everything that does not work, and why.
 type faultList struct {
 	*mixed
-	node *outage.Report // the last one that was drawn
-	note string         // above the rows, as it was drawn
+	node  *outage.Report // the last one that was drawn
+	note  string         // above the rows, as it was drawn
+	doubt string         // what is unread; print asks for it after Close
 
 	drillDown *pane.Where // that the view was opened with
 	fold      fold
@@ -97,6 +98,10 @@ func (p *faultList) Sync() bool {
 	p.applyFold()
 	changed := p.mixed.Sync()
 
+	if view, ok := p.Search.(*incidents.View); ok {
+		p.doubt = strings.TrimSpace(view.VolumeDoubt() + " " + p.describeUnread(view))
+	}
+
 	node, note := p.node, p.note
 	p.node, p.note = p.Env.Host.Report(), p.describeState()
 	return changed || p.node != node || p.note != note
@@ -107,7 +112,7 @@ func (p *faultList) Doubt() string {
 	if causes := p.Env.Causes(); len(causes) > 0 {
 		return causes[0].Why + " " + causes[0].Next
 	}
-	return strings.TrimSpace(p.volumeDoubt() + " " + p.describeUnread())
+	return p.doubt
 }
 
 // ofRelease is shown if the user presses a key for objects on a Helm release, which is not an object of the API server.

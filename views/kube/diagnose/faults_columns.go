@@ -106,7 +106,13 @@ func whyColumn() list.Column {
 // describeEntry is for the lines below the list.
 func describeEntry(row feed.Row) list.Whole {
 	e := row.(*incidents.Entry)
-	return list.Whole{Title: incidents.Describe(e.ObjectName()) + ": " + e.Cause, Text: e.Sentences()}
+	whole := list.Whole{Title: incidents.Describe(e.ObjectName()) + ": " + e.Cause, Text: e.Sentences()}
+
+	if age := time.Since(e.Examined); e.Log != "" && age > 2*time.Minute { // it could not be refreshed
+		whole.Title += " (log read " + figure.Age(age) + " ago)"
+	}
+
+	return whole
 }
 
 // newFaultAge is how long a fault is marked as new.

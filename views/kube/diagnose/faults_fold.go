@@ -86,35 +86,22 @@ func (p *faultList) toggleMute() tea.Cmd {
 	})
 }
 
-// describeUnread returns "" if every log that may explain a fault was read.
-func (p *faultList) describeUnread() string {
-	view, ok := p.Search.(*incidents.View)
-	if !ok || view.UnreadLogs() == 0 || p.State().Phase != feed.Live || p.State().Doing != "" {
+// describeUnread returns "" if every log that may explain a fault was read, or is about to be.
+func (p *faultList) describeUnread(view *incidents.View) string {
+	if state := p.State(); view.UnreadLogs() == 0 || state.Phase != feed.Live || state.Doing != "" {
 		return ""
 	}
 
-	return fmt.Sprintf("Logs of %s not read.", figure.Plural(view.UnreadLogs(), "failing pod"))
+	return fmt.Sprintf("Logs of %s were not read.", figure.Plural(view.UnreadLogs(), "failing pod"))
 }
 
 // describeState returns the line above the rows, or "".
 func (p *faultList) describeState() string {
-	var notes []string
 	if n := p.mutedCount(); n > 0 {
-		notes = append(notes, figure.Plural(n, "incident")+" muted.")
-	}
-	if unread := p.describeUnread(); unread != "" {
-		notes = append(notes, unread)
+		return strings.TrimSpace(figure.Plural(n, "incident") + " muted. " + p.doubt)
 	}
 
-	return strings.TrimSpace(strings.Join(append(notes, p.volumeDoubt()), " "))
-}
-
-func (p *faultList) volumeDoubt() string {
-	if view, ok := p.Search.(*incidents.View); ok {
-		return view.VolumeDoubt()
-	}
-
-	return ""
+	return p.doubt
 }
 
 // Open implements Pane.
