@@ -35,7 +35,7 @@ type App struct {
 	Verdict   finding.Verdict // that of Fault, or else the one of its parts that says most
 	Broken    int             // how many parts have a fault
 
-	controllers kinds.Controllers // the Jobs and ReplicaSets that its parts own
+	owned []kinds.ObjectName // the Jobs and ReplicaSets of its parts
 }
 
 // ID implements [watchers.Row].
@@ -49,9 +49,13 @@ func (a *App) GetName() string { return a.Name }
 
 // Has reports whether a pod belongs to the application.
 func (a *App) Has(p *kinds.PodRow) bool {
+	if slices.Contains(a.owned, p.Owner) {
+		return true
+	}
+
 	of := partOf(p)
 	return of.Namespace == a.Namespace && slices.ContainsFunc(a.Parts, func(part kinds.ObjectName) bool {
-		return part == of || p.IsOwnedBy(part, a.controllers)
+		return part == of || p.IsOwnedBy(part, nil)
 	})
 }
 

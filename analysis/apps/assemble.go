@@ -41,7 +41,7 @@ func (f *finder) apps(g *refs.Graph, broken map[kinds.ObjectName]*faults.Fault) 
 		}
 		a := all[id.Namespace+"/"+name]
 		if a == nil {
-			a = &App{Namespace: id.Namespace, Name: name, By: by, controllers: kinds.Controllers{}}
+			a = &App{Namespace: id.Namespace, Name: name, By: by}
 			all[a.ID()] = a
 		}
 		a.By = max(a.By, by) // parts may name it for different reasons: always show the same one
@@ -49,7 +49,7 @@ func (f *finder) apps(g *refs.Graph, broken map[kinds.ObjectName]*faults.Fault) 
 		for _, t := range tallies[id] {
 			f.count(a, t, g)
 			if owner := t.sample.Owner; f.sets[owner] != nil {
-				a.controllers[owner] = id
+				a.owned = append(a.owned, owner)
 			}
 		}
 		if f.podGap.In(id.Namespace).Level > coverage.NotServed && len(tallies[id]) == 0 {
@@ -59,7 +59,7 @@ func (f *finder) apps(g *refs.Graph, broken map[kinds.ObjectName]*faults.Fault) 
 		for job := range f.runs[id] {
 			a.Desired += int(job.Active)
 			run := jobResource.NameOf(job)
-			a.controllers[run] = id
+			a.owned = append(a.owned, run)
 			f.count(a, f.tallies[run], g)
 			fault = worse(fault, broken[run])
 		}

@@ -118,7 +118,7 @@ func describePullSecrets(p *kinds.PodRow, events podEvents) string {
 	}
 
 	var secrets []string
-	for _, secret := range p.Spec().ImagePullSecrets {
+	for _, secret := range p.SharedSpec().ImagePullSecrets {
 		secrets = append(secrets, secret.Name)
 	}
 

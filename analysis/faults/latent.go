@@ -29,6 +29,17 @@ var templateRule = rule{judges: WithTemplates, start: startTemplates}
 type templateReport struct {
 	*needs.Report
 	blocked *Reason // a connection; may be nil
+	// suspects are the addresses that may explain a failure. Each pass adds them to the workload's fault, so they are worded once.
+	suspects Reason
+}
+
+func newTemplateReport(report *needs.Report, blocked *Reason) *templateReport {
+	t := &templateReport{Report: report, blocked: blocked}
+	if addresses := slices.Concat(report.Addresses, report.Doubtful); len(addresses) > 0 {
+		t.suspects = leadsNowhere(addresses)
+	}
+
+	return t
 }
 
 func startTemplates(s *sweep, of kinds.Resource) pass {
@@ -41,7 +52,7 @@ func startTemplates(s *sweep, of kinds.Resource) pass {
 
 		for _, report := range reports {
 			if !report.Clean() || blocked[report] != nil || of.GVR == kinds.CronJobs() { // which the judge does not watch; see refusedJob
-				k.reports[of.NameOf(report)] = &templateReport{report, blocked[report]}
+				k.reports[of.NameOf(report)] = newTemplateReport(report, blocked[report])
 			}
 		}
 	}}
@@ -196,8 +207,8 @@ func (v *Verdicts) withTemplate(f *Fault) *Fault {
 	}
 	why = why.and(quotaOf(report.Unmet))
 
-	if addresses := slices.Concat(report.Addresses, report.Doubtful); len(addresses) > 0 && f.MayBeVictim() {
-		why = why.and(leadsNowhere(addresses))
+	if f.MayBeVictim() {
+		why = why.and(report.suspects)
 	}
 	if report.blocked != nil && f.MayBeVictim() {
 		why = why.and(*report.blocked)

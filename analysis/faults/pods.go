@@ -166,7 +166,7 @@ func notReady(p *kinds.PodRow, events podEvents) *Reason {
 	}
 	if p.GatesReady < p.Gates && p.ReadyCount == p.ContainerCount {
 		var gates []string
-		for _, gate := range p.Spec().ReadinessGates {
+		for _, gate := range p.SharedSpec().ReadinessGates {
 			gates = append(gates, string(gate.ConditionType))
 		}
 		return &Reason{Cause: "readiness gate", Short: "readiness gate " + strings.Join(gates, " or "),

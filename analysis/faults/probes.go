@@ -101,7 +101,7 @@ func (t probeType) outputIn(failure *kinds.EventRow) string {
 
 // commandOutput returns "" for the other probes, whose errors are the kubelet's own.
 func (t probeType) commandOutput(p *kinds.PodRow, container string, failure *kinds.EventRow) string {
-	probe := t.of(kinds.ContainerNamed(p.Spec(), container))
+	probe := t.of(kinds.ContainerNamed(p.SharedSpec(), container))
 	if failure == nil || probe == nil || probe.Exec == nil || t.outputIn(failure) == commandTimedOut {
 		return ""
 	}
@@ -134,7 +134,7 @@ func describeProbeFailure(p *kinds.PodRow, containerName string, t probeType, fa
 		text = ": " + withPeriod(output)
 	}
 
-	spec := p.Spec()
+	spec := p.SharedSpec()
 	c := kinds.ContainerNamed(spec, containerName)
 	if t.of(c) == nil {
 		return text

@@ -89,7 +89,7 @@ func whoEnded(p *kinds.PodRow, events podEvents) *Reason {
 		return failedHook(p, name)
 	}
 
-	c := kinds.ContainerNamed(p.Spec(), name)
+	c := kinds.ContainerNamed(p.SharedSpec(), name)
 	for _, t := range []probeType{liveness, startup} {
 		kill, failure := events.latest("Killing", t.cause()), events.probeFailure(t)
 
@@ -148,7 +148,7 @@ func notStarted(p *kinds.PodRow, name, said string) *Reason {
 
 func outOfMemory(p *kinds.PodRow, name string) *Reason {
 	short := "OOMKilled"
-	if limit := kinds.ContainerNamed(p.Spec(), name).Resources.Limits.Memory(); !limit.IsZero() {
+	if limit := kinds.ContainerNamed(p.SharedSpec(), name).Resources.Limits.Memory(); !limit.IsZero() {
 		short += " at limit " + limit.String()
 	}
 
@@ -156,7 +156,7 @@ func outOfMemory(p *kinds.PodRow, name string) *Reason {
 }
 
 func describeMemoryLimit(p *kinds.PodRow, name string) string {
-	spec := p.Spec()
+	spec := p.SharedSpec()
 	c := kinds.ContainerNamed(spec, name)
 
 	switch limit := c.Resources.Limits.Memory(); {

@@ -381,10 +381,10 @@ func (r *scaleRun) openAnswers() time.Duration {
 }
 
 func (r *scaleRun) zoomAnswers() {
-	r.d.send("zN") // alone, as there is one cursor to look for, and by name, so that the rows keep their places
+	r.d.send("z+N") // alone, as there is one cursor to look for, with all victims, and by name, so that the rows keep their places
 	// The new order takes the cursor to the top, so no key may come before it.
 	r.d.wait(screenTime, "the order by name", func(s *pty.Screen) bool {
-		return s.Contains("NAME▴") && strings.Contains(s.Row(3), " analytics-api-")
+		return s.Contains("NAME▴") && strings.Contains(s.Row(firstRow(s)), " analytics-api-")
 	})
 }
 

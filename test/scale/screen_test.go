@@ -326,8 +326,11 @@ func (d *dash) keyToPaint(keys int, beside *echo) []time.Duration {
 		d.t.Helper()
 		d.wait(screenTime, fmt.Sprintf("the cursor on row %d", row), func(s *pty.Screen) bool { return s.CursorRow() == row })
 	}
-	row := 3 // below the frame's and the table's heads
-	cursor(row)
+	var row int
+	d.wait(screenTime, "the cursor on the first row", func(s *pty.Screen) bool {
+		row = firstRow(s)
+		return s.CursorRow() == row
+	})
 	for range top {
 		row++
 		d.send("j")
@@ -416,4 +419,13 @@ func sameBody(s *pty.Screen, want string) bool { return ageless(bodyOf(s)) == ag
 
 func ageless(body string) string {
 	return strings.Join(strings.Fields(ages.ReplaceAllString(body, "")), " ")
+}
+
+// firstRow is below the frame's and the table's heads, and below the note that :faults may have.
+func firstRow(s *pty.Screen) int {
+	if strings.Contains(s.Row(3), "PROBLEM") {
+		return 4
+	}
+
+	return 3
 }

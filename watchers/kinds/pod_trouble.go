@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -34,6 +35,24 @@ func (t *Trouble) Spec() *corev1.PodSpec {
 
 	return spec
 }
+
+// SharedSpec is [Trouble.Spec] for callers that change nothing in it. The pods of a workload are read in turn, and share one.
+func (t *Trouble) SharedSpec() *corev1.PodSpec {
+	last := lastSpec.Load()
+	if last == nil || last.id != t.spec {
+		last = &decodedSpec{t.spec, t.Spec()}
+		lastSpec.Store(last)
+	}
+
+	return last.spec
+}
+
+type decodedSpec struct {
+	id   string
+	spec *corev1.PodSpec
+}
+
+var lastSpec atomic.Pointer[decodedSpec]
 
 // SpecID is equal for pods with an equal [Trouble.Spec].
 func (t *Trouble) SpecID() string { return t.spec }
