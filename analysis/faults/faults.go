@@ -6,6 +6,7 @@ import (
 	"context"
 	"slices"
 	"time"
+	"unique"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -41,6 +42,7 @@ type Fault struct {
 	PodRow *kinds.PodRow
 
 	reason Reason
+	text   unique.Handle[string] // keeps Why shared with the equal faults of other passes and views
 }
 
 // Same reports whether two faults of an object say the same.

@@ -217,6 +217,10 @@ func (v *Verdicts) withTemplate(f *Fault) *Fault {
 		why = why.and(Reason{Why: needs.Describe(secrets), Culprit: secrets[0].Object})
 	}
 
+	if len(why.further) == len(f.reason.further) {
+		return f
+	}
+
 	return f.restated(why, level)
 }
 

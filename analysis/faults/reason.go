@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unique"
 
 	"fathom/internal/coverage"
 	"fathom/internal/finding"
@@ -95,6 +96,8 @@ func (r Reason) fault(m kinds.Meta, of kinds.Resource, s finding.Severity) *Faul
 
 func (f *Fault) setReason(r Reason, s finding.Severity) {
 	f.reason, f.Verdict, f.Protected, f.Culprit = r, r.verdict(s), r.protected, r.Culprit
+	f.text = unique.Make(f.Why)
+	f.Why = f.text.Value()
 	f.Short = strings.TrimSuffix(cmp.Or(r.Short, r.Why), ".")
 }
 
