@@ -21,7 +21,7 @@ func TestScreenshots(t *testing.T) {
 		gone       string // while it is there, something has not come yet
 	}{
 		{"overview", "-A", []string{"crash loop", "in use", "eu-central-1a", "quorum 3/3", "live", "✓ etcd 3/3"}, "still reading"},
-		{"faults", "-c faults -A", []string{"no pod matches", "exit 1: panic", "live"}, "waiting"},
+		{"faults", "-c faults -A", []string{"blocks DNS", "exit 1: panic", "live"}, "waiting"},
 		{"members", "-c members", []string{"leader", "follower", "p99 over"}, "measuring…"},
 	} {
 		term := c.Open(t, w, h, shot.args)
