@@ -65,6 +65,7 @@ func readRoutes(ctx context.Context, r watchers.Reader, of kinds.Resource, selec
 		l.readCustom(ctx, gateways, grants)
 	case of.Kind == "Mapping":
 		l.read(ctx, watchers.Query{GVR: kinds.Namespaces()})
+		l.readCustom(coverage.Untracked(ctx), hosts) // without them, only shadowing is in doubt
 	}
 
 	// Only the routes tell which other namespaces matter, and which EndpointSlices.

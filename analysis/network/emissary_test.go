@@ -2,7 +2,10 @@ package network
 
 import (
 	"fmt"
+	"strings"
 	"testing"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/watchers/kinds"
 )
@@ -64,5 +67,34 @@ func TestEmissaryMatches(t *testing.T) {
 			}
 			mustSay(t, follow(t, origin(t, objects...), Outside, "http://a.test/?v=2"), c.says, c.why)
 		})
+	}
+}
+
+func TestMappingsOnSeparateHostsAreNoFault(t *testing.T) {
+	version := schema.GroupVersion{Group: "getambassador.io", Version: "v3alpha1"}
+	o := origin(t,
+		mappingOf("all labels: {site: a}", "prefix: /, precedence: 1, service: 'api:81'"),
+		mappingOf("some labels: {site: b}", "prefix: /x, service: api"))
+
+	diagnose := func() Diagnosis {
+		of := kinds.Resource{GVR: version.WithResource("mappings"), Kind: "Mapping", Namespaced: true}
+		return Diagnose(t.Context(), o.Hub(t), of, "")[kinds.ObjectName{Group: version.Group, Kind: of.Kind, Namespace: "data", Name: "some"}]
+	}
+	host := func(site string) string {
+		return object(version.String(), "Host", "data/"+site, "spec: {mappingSelector: {matchLabels: {site: "+site+"}}}")
+	}
+
+	if d := diagnose(); len(d.Problems) != 1 || d.Problems[0].Cause != "hidden" {
+		t.Errorf("without Hosts: %+v", d)
+	}
+
+	o.PutYAML(t, host("a"), host("b"))
+	if d := diagnose(); len(d.Problems) > 0 || d.Doubt != "" {
+		t.Errorf("on separate Hosts: %+v", d)
+	}
+
+	o.Deny(kinds.Resource{GVR: version.WithResource("hosts"), Kind: "Host", Namespaced: true})
+	if d := diagnose(); len(d.Problems) > 0 || !strings.Contains(d.Doubt, "same Host") {
+		t.Errorf("Hosts are forbidden: %+v", d)
 	}
 }

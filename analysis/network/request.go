@@ -9,9 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/labels"
-
 	"fathom/analysis/netpol"
 	"fathom/internal/figure"
 	"fathom/watchers/feed"
@@ -201,66 +198,6 @@ func (t *tracer) enter(r *Route) *Hop {
 		t.withoutPods(h, e)
 	}
 	return h
-}
-
-// withoutPods judges a known controller of which no pod was found. Its pods may have labels that fathom does not know.
-func (t *tracer) withoutPods(h *Hop, e *entry) {
-	name := cmp.Or(e.controller, e.name)
-	idle := only(slices.Collect(maps.Values(t.services)), func(s *service) bool { return e.isController(labels.Set(s.Selector)) })
-
-	if gap := t.WhyUnread(pods); gap != "" || len(idle) == 0 {
-		h.doubt(strings.TrimSpace("No pod of " + name + " was found, so it may not be running. " + gap))
-		return
-	}
-
-	h.Object = scan.ByName(idle)[0].name()
-	h.Why = "No pod of " + name + " was found, and " + called(h.Object) + " selects none."
-	h.fails(Suspect, refusal, "Start the controller.")
-}
-
-// isController reports whether the labels are those of a pod of the entry's controller.
-func (e *entry) isController(l labels.Labels) bool {
-	name := cmp.Or(l.Get("app.kubernetes.io/name"), l.Get("app"))
-
-	// Emissary's chart uses the release's name. Its agent has no profile.
-	if e.controller == emissary && (l.Get("product") == "aes" && l.Has("profile") || name == "ambassador") {
-		return true
-	}
-
-	return e.controller != "" && l.Get("app.kubernetes.io/component") != "default-backend" && strings.HasSuffix(name, e.controller)
-}
-
-// controllerOf returns the pods that serve an entry: those made for a gateway, those behind its address, or those with a known name.
-// front is the service with its address, if there is one.
-func (c *cluster) controllerOf(e *entry) (all []*pod, front *service) {
-	for _, s := range scan.ByName(slices.Collect(maps.Values(c.services))) {
-		if slices.ContainsFunc(s.addresses, func(a string) bool { return slices.Contains(e.addresses, a) }) && slices.ContainsFunc(s.Ports, func(p corev1.ServicePort) bool { return p.Port == 80 || p.Port == 443 }) {
-			front = s
-		}
-	}
-	for _, is := range []func(*pod) bool{
-		func(p *pod) bool {
-			return e.protocol != "" && (p.Namespace == e.of.Namespace && p.Labels.Get(gatewayAPI+"/gateway-name") == e.of.Name ||
-				p.Labels.Get("gateway.envoyproxy.io/owning-gateway-name") == e.of.Name && p.Labels.Get("gateway.envoyproxy.io/owning-gateway-namespace") == e.of.Namespace)
-		},
-		func(p *pod) bool { return e.router != "" && p.Labels.Get(routerLabel) == e.router },
-		func(p *pod) bool { return front != nil && front.selects(p) },
-		func(p *pod) bool { // with a front, that would be another installation
-			return (front == nil || len(front.Selector) == 0) && p.Owner.Kind != "Job" && e.isController(p.Labels)
-		},
-	} {
-		for _, some := range c.pods {
-			for _, p := range some {
-				if !e.cloud && is(p) {
-					all = append(all, p)
-				}
-			}
-		}
-		if len(all) > 0 {
-			break
-		}
-	}
-	return scan.ByName(all), front
 }
 
 // unrouted says why no route takes a request. ofHost are those for its host.

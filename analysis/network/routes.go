@@ -266,7 +266,10 @@ func (c *cluster) routes() []*Route {
 // Routes asks for the routes of some objects. The rows are each a *Route.
 func Routes(shows func(kinds.ObjectName) bool) scan.Question {
 	return ask(func(_ context.Context, c *cluster) scan.Answer {
-		return scan.Answer{Rows: feed.AsRows(c.judgeRoutes(shows)), Note: c.foreignRoutes()}
+		routes := c.judgeRoutes(shows)
+		c.doubtControllers(routes)
+
+		return scan.Answer{Rows: feed.AsRows(routes), Note: c.foreignRoutes()}
 	}, ofNamespaces, ofServices, ofRoutes, ofForeignRoutes)
 }
 

@@ -77,7 +77,7 @@ var understoodAnnotations = map[string]understood{
 	"nginx.ingress.kubernetes.io": strings.Fields(`
 		canary* force-ssl-redirect permanent-redirect* rewrite-target server-alias ssl-redirect temporal-redirect* use-regex
 
-		affinity* backend-protocol client-body-buffer-size connection-proxy-header cors-* custom-headers custom-http-errors
+		affinity* client-body-buffer-size connection-proxy-header cors-* custom-http-errors
 		enable-access-log enable-cors enable-opentelemetry enable-rewrite-log load-balance mirror-* preserve-trailing-slash
 		proxy-body-size proxy-buffer* proxy-busy-buffers-size proxy-connect-timeout proxy-cookie-* proxy-http-version
 		proxy-max-temp-file-size proxy-next-upstream* proxy-read-timeout proxy-redirect-* proxy-request-buffering
@@ -87,7 +87,7 @@ var understoodAnnotations = map[string]understood{
 	"alb.ingress.kubernetes.io": strings.Fields(`
 		actions.* certificate-arn conditions.* group.* listen-ports target-type
 
-		backend-protocol* healthcheck-* healthy-threshold-count ip-address-type load-balancer-* scheme ssl-policy ssl-redirect
+		healthcheck-* healthy-threshold-count ip-address-type load-balancer-* scheme ssl-policy ssl-redirect
 		subnets success-codes tags target-group-attributes unhealthy-threshold-count`),
 	"haproxy.router.openshift.io": strings.Fields(`balance disable_cookies hsts_header rewrite-target set-forwarded-headers timeout*`),
 	"nginx.org":                   strings.Fields(`client-max-body-size lb-method proxy-* websocket-services`),
@@ -127,14 +127,26 @@ func otherAnnotations(all map[string]string, isRead func(key string) bool) (othe
 			prefix, isPrefix := strings.CutSuffix(known, "*")
 			return name == known || isPrefix && strings.HasPrefix(name, prefix)
 		}
-		isOff := all[key] == "" || all[key] == "none" || all[key] == "0.0.0.0/0" && !strings.Contains(name, "deny")
 
-		if isRead(key) && !isOff && !slices.ContainsFunc(understoodAnnotations[domain], covers) {
+		if isRead(key) && !hasNoEffect(name, all[key]) && !slices.ContainsFunc(understoodAnnotations[domain], covers) {
 			others = append(others, "annotation "+key)
 		}
 	}
 
 	return others
+}
+
+func hasNoEffect(annotation, value string) bool {
+	switch strings.ToUpper(value) {
+	case "", "NONE":
+		return true
+	case "0.0.0.0/0":
+		return !strings.Contains(annotation, "deny")
+	case "HTTP", "HTTP1": // any other protocol fails unless the backend speaks it
+		return strings.HasPrefix(annotation, "backend-protocol")
+	}
+
+	return false
 }
 
 // unevaluatedGap names what may change the result for the route, or returns "".

@@ -1,6 +1,12 @@
 package network
 
-import "testing"
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"fathom/watchers/kinds"
+)
 
 func TestUnevaluatedFieldsMakeAPathUnknown(t *testing.T) {
 	httpRoute := func(rule string) string {
@@ -18,6 +24,9 @@ func TestUnevaluatedFieldsMakeAPathUnknown(t *testing.T) {
 		annotated("nginx", nginx+"proxy-body-size: 8m, team: a, "+traefik+"middlewares: x"): "",
 		annotated("nginx", nginx+"auth-url: x"):                                             nginx + "auth-url",
 		annotated("nginx", nginx+"denylist-source-range: 0.0.0.0/0"):                        "denylist",
+		annotated("nginx", nginx+"backend-protocol: http"):                                  "",
+		annotated("nginx", nginx+"backend-protocol: HTTPS"):                                 "backend-protocol",
+		annotated("nginx", nginx+"custom-headers: data/headers"):                            "custom-headers", // denies the location if a header is not allowed
 		annotated("traefik", traefik+"pathmatcher: Path"):                                   "pathmatcher",
 
 		httpRoute("timeouts: {request: 1s}, backendRefs: [{name: api, port: 80}]"):              "",
@@ -49,5 +58,37 @@ func TestAPathNeedsAReadyController(t *testing.T) {
 		{"Fails at the entry", "No controller pod is ready"}: {mapped, pending},
 	} {
 		mustSay(t, follow(t, origin(t, append(objects, ingressClasses[0])...), Outside, "http://a.test/"), says[:]...)
+	}
+}
+
+func TestARouteIsNotReadyWhileItsControllerIsDown(t *testing.T) {
+	service := func(name, status string) string {
+		return object("v1", "Service", name, "spec: {selector: {app.kubernetes.io/name: ingress-nginx}, ports: [{port: 80}]}, "+status)
+	}
+	endpoint := func(service, ready string) string {
+		return sliceOf(service, "{port: 80}", at("nginx", "n1", "10.1.0.20", "conditions: {ready: "+ready+"}"))
+	}
+
+	const address = "status: {loadBalancer: {ingress: [{ip: 198.51.100.1}]}}"
+	const down = "unknown The controller may be down: Service shop/edge has no ready endpoints."
+	web := object("networking.k8s.io/v1", "Ingress", "data/i", "spec: {ingressClassName: nginx, "+rootOf("a.test", "api")+"}, "+address)
+	other := []string{service("shop/internal", ""), endpoint("shop/internal", "true")}
+
+	for name, c := range map[string]struct {
+		objects []string
+		want    string
+	}{
+		"no Service":                      {nil, "ready"},
+		"ready":                           {[]string{service("shop/edge", ""), endpoint("shop/edge", "true")}, "ready"},
+		"not ready":                       {[]string{service("shop/edge", ""), endpoint("shop/edge", "false")}, down},
+		"one of two installations":        {append([]string{service("shop/edge", "")}, other...), "ready"},
+		"the installation at its address": {append([]string{service("shop/edge", address)}, other...), down},
+	} {
+		o := origin(t, slices.Concat(c.objects, []string{web, ingressClasses[0]})...)
+		route := o.Answer(t, Routes(func(kinds.ObjectName) bool { return true })).Rows[0].(*Route)
+
+		if got := strings.TrimSpace(route.Cause + " " + route.Why); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
 	}
 }

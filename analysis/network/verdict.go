@@ -70,6 +70,8 @@ func (c *cluster) judge(r, hiddenBy *Route) {
 		r.fail(finding.Critical, Problem{Cause: "not served", Why: e.says + " " + e.fix, Grace: when(e.cloud, provisioning)})
 	case e.state == Suspect, e.state == Unknown && r.Object.Kind == "Ingress" && len(e.addresses) == 0 && c.Unread(classes):
 		r.mayFail(e.says)
+	case hiddenBy != nil && e.controller == emissary && c.Unread(hosts):
+		r.mayFail(called(hiddenBy.Object) + " takes precedence if both are on the same Host. " + c.WhyUnread(hosts))
 	case hiddenBy != nil:
 		r.judgeHidden(hiddenBy)
 	case len(r.Backends) == 0 && r.Does == "":

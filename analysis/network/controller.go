@@ -1,0 +1,127 @@
+package network
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"fathom/internal/finding"
+	"fathom/watchers/scan"
+)
+
+// withoutPods judges a known controller of which no pod was found. Its pods may have labels that fathom does not know.
+func (t *tracer) withoutPods(h *Hop, e *entry) {
+	name := cmp.Or(e.controller, e.name)
+	idle := t.servicesWhere(e.isSelectedBy)
+
+	if gap := t.WhyUnread(pods); gap != "" || len(idle) == 0 {
+		h.doubt(strings.TrimSpace("No pod of " + name + " was found, so it may not be running. " + gap))
+		return
+	}
+
+	h.Object = idle[0].name()
+	h.Why = "No pod of " + name + " was found, and " + called(h.Object) + " selects none."
+	h.fails(Suspect, refusal, "Start the controller.")
+}
+
+// isController reports whether the labels are those of a pod of the entry's controller.
+func (e *entry) isController(l labels.Labels) bool {
+	name := cmp.Or(l.Get("app.kubernetes.io/name"), l.Get("app"))
+
+	// Emissary's chart uses the release's name. Its agent has no profile.
+	if e.controller == emissary && (l.Get("product") == "aes" && l.Has("profile") || name == "ambassador") {
+		return true
+	}
+
+	return e.controller != "" && l.Get("app.kubernetes.io/component") != "default-backend" && strings.HasSuffix(name, e.controller)
+}
+
+// controllerOf returns the pods that serve an entry: those made for a gateway, those behind its address, or those with a known name.
+// front is the service with its address, if there is one.
+func (c *cluster) controllerOf(e *entry) (all []*pod, front *service) {
+	front = c.frontOf(e)
+	for _, is := range []func(*pod) bool{
+		func(p *pod) bool {
+			return e.protocol != "" && (p.Namespace == e.of.Namespace && p.Labels.Get(gatewayAPI+"/gateway-name") == e.of.Name ||
+				p.Labels.Get("gateway.envoyproxy.io/owning-gateway-name") == e.of.Name && p.Labels.Get("gateway.envoyproxy.io/owning-gateway-namespace") == e.of.Namespace)
+		},
+		func(p *pod) bool { return e.router != "" && p.Labels.Get(routerLabel) == e.router },
+		func(p *pod) bool { return front != nil && front.selects(p) },
+		func(p *pod) bool { // with a front, that would be another installation
+			return (front == nil || len(front.Selector) == 0) && p.Owner.Kind != "Job" && e.isController(p.Labels)
+		},
+	} {
+		for _, some := range c.pods {
+			for _, p := range some {
+				if !e.cloud && is(p) {
+					all = append(all, p)
+				}
+			}
+		}
+		if len(all) > 0 {
+			break
+		}
+	}
+	return scan.ByName(all), front
+}
+
+// frontOf returns the Service that has the entry's address, or nil.
+func (c *cluster) frontOf(e *entry) *service {
+	isOwn := func(address string) bool { return slices.Contains(e.addresses, address) }
+	isWeb := func(p corev1.ServicePort) bool { return p.Port == 80 || p.Port == 443 }
+
+	all := c.servicesWhere(func(s *service) bool {
+		return slices.ContainsFunc(s.addresses, isOwn) && slices.ContainsFunc(s.Ports, isWeb)
+	})
+	if len(all) == 0 {
+		return nil
+	}
+
+	return all[len(all)-1]
+}
+
+func (e *entry) isSelectedBy(s *service) bool { return e.isController(labels.Set(s.Selector)) }
+
+func (c *cluster) servicesWhere(keep func(*service) bool) []*service {
+	return scan.ByName(only(slices.Collect(maps.Values(c.services)), keep))
+}
+
+// doubtControllers withdraws the pass of routes whose controller seems to be down. The list of routes watches no pods, so
+// it goes by the endpoints of the controller's Services.
+func (c *cluster) doubtControllers(routes []*Route) {
+	type installation struct{ controller, addresses string } // each Ingress may have an entry of its own
+	doubts := map[installation]string{}
+
+	for _, r := range routes {
+		if r.Health != finding.Fine || r.entry.cloud {
+			continue
+		}
+
+		key := installation{r.entry.controller, strings.Join(r.entry.addresses, " ")}
+		if _, judged := doubts[key]; !judged {
+			doubts[key] = c.controllerDoubt(r.entry)
+		}
+		r.setUnknown(doubts[key])
+	}
+}
+
+func (c *cluster) controllerDoubt(e *entry) string {
+	own := c.servicesWhere(e.isSelectedBy)
+	if front := c.frontOf(e); front != nil && len(front.Selector) > 0 {
+		own = []*service{front}
+	}
+
+	mayServe := func(s *service) bool {
+		hasEndpoint := func(p corev1.ServicePort) bool { return slices.ContainsFunc(c.backings(s, p), isReady) }
+		return c.gapIn(s.Namespace, endpointSlices) != "" || slices.ContainsFunc(s.Ports, hasEndpoint)
+	}
+	if len(own) == 0 || !c.Served(endpointSlices) || slices.ContainsFunc(own, mayServe) {
+		return ""
+	}
+
+	return "The controller may be down: " + called(own[0].name()) + " has no ready endpoints."
+}
