@@ -63,11 +63,11 @@ func failedReleases(secrets []*kinds.Meta) (found []*suspect) {
 			x.saw.Short = "still uninstalling"
 			x.saw.Why = which + " is still uninstalling. Helm will reject upgrades until the release is rolled back or uninstalled. " +
 				"If a pre-delete hook fails, use helm uninstall --no-hooks."
-			x.grace, x.saw.Since = helmPatience, modifiedAt(m)
+			x.grace, x.saw.Since = helmPatience, helm.ModifiedAt(m)
 		case status == "superseded":
 			x.saw.Short = "no revision is deployed"
 			x.saw.Why = which + " is the newest, but is superseded: its successor was deleted. Roll back to it, or upgrade the release."
-			x.grace, x.saw.Since = helmPatience, modifiedAt(m)
+			x.grace, x.saw.Since = helmPatience, helm.ModifiedAt(m)
 		case status == "unknown":
 			x.saw.Short = "status is unknown"
 			x.saw.Why = which + " has the status unknown. Roll the release back, or uninstall it."
@@ -77,13 +77,4 @@ func failedReleases(secrets []*kinds.Meta) (found []*suspect) {
 		found = append(found, x)
 	}
 	return found
-}
-
-// modifiedAt returns when Helm last changed the status of a revision.
-func modifiedAt(m *kinds.Meta) time.Time {
-	if seconds, err := strconv.ParseInt(m.Labels.Get("modifiedAt"), 10, 64); err == nil {
-		return time.Unix(seconds, 0)
-	}
-
-	return m.Created
 }

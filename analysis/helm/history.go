@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"fathom/watchers"
 	"fathom/watchers/kinds"
@@ -49,4 +50,14 @@ func History(ctx context.Context, r watchers.Reader, in kinds.Resource, namespac
 	})).Err
 	slices.SortFunc(all, func(a, b *kinds.Meta) int { return Revision(b) - Revision(a) })
 	return all, err
+}
+
+// ModifiedAt returns when Helm last changed the status of a revision.
+func ModifiedAt(revision *kinds.Meta) time.Time {
+	// Helm may copy the label from the revision before.
+	if seconds, err := strconv.ParseInt(revision.Labels.Get("modifiedAt"), 10, 64); err == nil && seconds > revision.Created.Unix() {
+		return time.Unix(seconds, 0)
+	}
+
+	return revision.Created
 }

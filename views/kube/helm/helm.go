@@ -2,7 +2,6 @@
 package helm
 
 import (
-	"strconv"
 	"strings"
 	"time"
 
@@ -32,12 +31,7 @@ type releaseRow struct {
 
 func (r *releaseRow) status() string { return r.Labels.Get("status") }
 
-func (r *releaseRow) updated() time.Time {
-	if s, err := strconv.ParseInt(r.Labels.Get("modifiedAt"), 10, 64); err == nil && s > r.Created.Unix() { // Helm may copy it from the revision before
-		return time.Unix(s, 0)
-	}
-	return r.Created
-}
+func (r *releaseRow) updated() time.Time { return helm.ModifiedAt(&r.Meta) }
 
 func View() views.View {
 	return views.View{
