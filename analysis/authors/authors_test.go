@@ -16,6 +16,7 @@ import (
 
 type testCase struct {
 	Operation, Resource, Manager string
+	Name                         string
 	Servers                      []string
 	Ends                         float64
 	Began                        float64    // by the deleted object's last version; 0 if that is unknown
@@ -44,7 +45,7 @@ func (c testCase) run(t *testing.T, otherFiles ...string) {
 	}
 
 	change := Change{
-		Object:    Object{schema.GroupResource{Resource: cmp.Or(c.Resource, "configmaps")}, "shop", "web"},
+		Object:    Object{schema.ParseGroupResource(cmp.Or(c.Resource, "configmaps")), "shop", cmp.Or(c.Name, "web")},
 		Operation: map[string]Operation{"create": Create, "delete": Delete}[c.Operation],
 		Revision:  9, From: testaudit.At(100), To: testaudit.At(100), Manager: c.Manager,
 		Before: []byte(`{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"web","resourceVersion":"5"},"data":{"a":"old"}}`),

@@ -108,6 +108,21 @@ the kubelet only finishes an eviction:
   resource: pods
   requests: [{at: 70, user: ada, verb: create, resource: pods/eviction, code: 201}, {at: 100, user: "system:node:a", verb: delete, resource: pods}]
   want: ada
+the kubelet deletes its mirror pod:
+  began: 100
+  operation: delete
+  resource: pods
+  name: etcd-a
+  requests: [{at: 100, user: "system:node:a", verb: delete, resource: pods, name: etcd-a}]
+  want: "system:node:a"
+the CRD was deleted beside a dry run:
+  began: 100
+  operation: delete
+  resource: widgets.example.com
+  requests:
+  - {at: 99, user: bob, verb: delete, resource: widgets.example.com}
+  - {at: 100, user: ada, verb: delete, resource: customresourcedefinitions.apiextensions.k8s.io, name: widgets.example.com}
+  want: "? ada bob"
 the namespace was deleted:
   began: 100
   operation: delete

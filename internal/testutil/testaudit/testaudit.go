@@ -28,7 +28,7 @@ type Request struct {
 	At, Took           float64 // seconds
 	User, As, Agent    string
 	Verb, Stage, Query string
-	Resource           string // with its subresource
+	Resource           string // RESOURCE[.GROUP][/SUBRESOURCE]
 	Name               string // "-" for none
 	Code               int32
 	Precondition, Gone string // the request's resourceVersion; the UID in a delete's status
@@ -39,6 +39,7 @@ type Request struct {
 // Line returns the event without a line end.
 func (r Request) Line() string {
 	resource, subresource, _ := strings.Cut(cmp.Or(r.Resource, "configmaps"), "/")
+	resource, group, _ := strings.Cut(resource, ".")
 	name := strings.TrimPrefix(cmp.Or(r.Name, "web"), "-")
 
 	e := auditv1.Event{
@@ -55,6 +56,9 @@ func (r Request) Line() string {
 		Annotations: r.Annotations,
 	}
 
+	if e.ObjectRef.APIGroup = group; resource == "customresourcedefinitions" {
+		e.ObjectRef.Namespace = ""
+	}
 	if r.As != "" {
 		e.ImpersonatedUser = &authnv1.UserInfo{Username: r.As}
 	}

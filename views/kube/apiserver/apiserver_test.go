@@ -1,0 +1,89 @@
+package apiserver
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testenv"
+	"fathom/internal/testutil/testviews"
+	"fathom/ui/pane"
+	"fathom/watchers/apimetrics"
+)
+
+// openWithSlowWebhook counts the reads of /metrics.
+func openWithSlowWebhook(t *testing.T, reads *atomic.Int64) *sectionPane {
+	server := testapi.Start(t, func(w http.ResponseWriter, r *http.Request) bool {
+		if r.URL.Path != "/metrics" {
+			return false
+		}
+
+		n := reads.Add(1)
+		timed := func(name, labels string, count, seconds int64) {
+			fmt.Fprintf(w, "%[1]s_count{%[2]s} %[3]d\n%[1]s_sum{%[2]s} %[4]d\n", name, labels, n*count, n*seconds)
+		}
+
+		fmt.Fprintf(w, "process_start_time_seconds 1\napiserver_request_total{verb=\"POST\",resource=\"pods\"} %d\n", 20*n)
+		timed("apiserver_request_duration_seconds", `verb="POST",resource="pods"`, 20, 41)
+		timed("apiserver_admission_webhook_admission_duration_seconds", `name="busy",type="admit"`, 5000, 1)
+		timed("apiserver_admission_webhook_admission_duration_seconds", `name="policy",type="admit"`, 20, 40)
+
+		return true
+	})
+
+	return testenv.Open(t, testenv.OfServer(t, server, true), pane.Ref{View: Name}, open).(*sectionPane)
+}
+
+// poll lets the bubble's clock run for two reads.
+func poll(p *sectionPane) {
+	for range 2 {
+		<-time.After(apimetrics.Interval)
+		synctest.Wait()
+		p.Sync()
+	}
+}
+
+func TestKeysSwitchSections(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := openWithSlowWebhook(t, new(atomic.Int64))
+		poll(p)
+		testviews.MustSay(t, testviews.Frame(p, 120, 30), "Webhook policy is slow")
+
+		p.showBottleneck()
+		poll(p)
+		if id, _ := p.Table.Cursor(); !strings.HasSuffix(id, "policy") {
+			t.Errorf("the bottleneck is not selected:\n%s", testviews.Frame(p, 120, 30))
+		}
+
+		var visited []string
+		for range 5 {
+			p.showNext()
+			visited = append(visited, p.Opened.Mode)
+		}
+		if got := strings.Join(visited, " "); got != "watches etcd requests priorities webhooks" {
+			t.Errorf("sections: %s", got)
+		}
+	})
+}
+
+func TestPollingEndsWithThePane(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var reads atomic.Int64
+		p := openWithSlowWebhook(t, &reads)
+		p.showNext()
+		poll(p)
+
+		p.Close()
+		whileOpen := reads.Load()
+		<-time.After(time.Minute)
+
+		if whileOpen < 2 || reads.Load() != whileOpen {
+			t.Errorf("%d reads while open, and %d a minute after closing", whileOpen, reads.Load())
+		}
+	})
+}
