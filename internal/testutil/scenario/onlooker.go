@@ -67,13 +67,15 @@ type onlooker struct {
 // watched is a catalog that knows which view is visible.
 type watched struct {
 	*views.Catalog
-	at    pane.Ref
-	focus pane.Pane
+	at pane.Ref
 }
 
 func (w *watched) Shown(r pane.Ref) { w.at = r; w.Catalog.Shown(r) }
 
-func (w *watched) Scopes(p pane.Pane) []keymap.Scope { w.focus = p; return w.Catalog.Scopes(p) }
+func (x *onlooker) focus() pane.Pane {
+	p, _ := x.model.FocusedPane()
+	return p
+}
 
 func newOnlooker(t *testing.T, c *testcluster.Cluster, set *canary.Set, press bool) (x *onlooker, web pane.Object) {
 	t.Helper()
@@ -202,7 +204,7 @@ func (x *onlooker) settle() {
 		ticks++
 		const still, long = 20 * time.Millisecond, time.Second
 		quiet, took := time.Since(x.changed), time.Since(began)
-		waits := x.running > 1 || x.cat.focus != nil && x.cat.focus.State().Phase == feed.Connecting
+		waits := x.running > 1 || x.focus() != nil && x.focus().State().Phase == feed.Connecting
 		if ticks > 1 && !waits && quiet > still || took > long && quiet > long/2 || took > 10*long {
 			break
 		}
@@ -254,7 +256,7 @@ func (x *onlooker) visit(r pane.Ref) {
 	x.met[shape(r)] = true
 	refused := x.guard.Counts().Refused
 	x.open(r)
-	for began := time.Now(); x.press && x.cat.focus.State().Phase == feed.Connecting && time.Since(began) < 10*time.Second; {
+	for began := time.Now(); x.press && x.focus().State().Phase == feed.Connecting && time.Since(began) < 10*time.Second; {
 		x.settle() // without rows, most keys do nothing
 	}
 	x.print(r)
@@ -269,7 +271,7 @@ func (x *onlooker) visit(r pane.Ref) {
 	}
 	x.visited[r.View] = true
 	was := x.frame
-	for _, g := range x.keys.Help(x.cat.Scopes(x.cat.focus)) {
+	for _, g := range x.keys.Help(x.cat.Scopes(x.focus())) {
 		for _, b := range g.Bindings {
 			id := string(b.Scope) + string(b.Intent)
 			if b.Intent == "global.quit" || b.Intent == "global.suspend" || x.done[id] {
