@@ -13,7 +13,8 @@ mount -t tmpfs tmpfs /run
 mkdir /run/node
 mount --bind "$PWD" /run/node
 
-containerd --config containerd.toml &
+# A proxy that cannot exist makes every image pull fail on this machine.
+HTTPS_PROXY=http://127.0.0.1:0 NO_PROXY= no_proxy= containerd --config containerd.toml &
 until ctr --namespace k8s.io images import image.tar; do
 	kill -0 $!
 	sleep 0.1
