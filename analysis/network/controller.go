@@ -115,12 +115,18 @@ func (c *cluster) controllerDoubt(e *entry) string {
 		own = []*service{front}
 	}
 
-	mayServe := func(s *service) bool {
+	serves := func(s *service) bool {
 		hasEndpoint := func(p corev1.ServicePort) bool { return slices.ContainsFunc(c.backings(s, p), isReady) }
-		return c.gapIn(s.Namespace, endpointSlices) != "" || slices.ContainsFunc(s.Ports, hasEndpoint)
+		return slices.ContainsFunc(s.Ports, hasEndpoint)
 	}
-	if len(own) == 0 || !c.Served(endpointSlices) || slices.ContainsFunc(own, mayServe) {
+	if len(own) == 0 || !c.Served(endpointSlices) || slices.ContainsFunc(own, serves) {
 		return ""
+	}
+
+	for _, s := range own {
+		if gap := c.gapIn(s.Namespace, endpointSlices); gap != "" {
+			return "The endpoints of the controller's " + called(s.name()) + " are unknown. " + gap
+		}
 	}
 
 	return "The controller may be down: " + called(own[0].name()) + " has no ready endpoints."

@@ -65,7 +65,7 @@ func readRoutes(ctx context.Context, r watchers.Reader, of kinds.Resource, selec
 		l.readCustom(ctx, gateways, grants)
 	case of.Kind == "Mapping":
 		l.read(ctx, watchers.Query{GVR: kinds.Namespaces()})
-		l.readCustom(coverage.Untracked(ctx), hosts) // without them, only shadowing is in doubt
+		l.readCustom(coverage.Untracked(ctx), hosts) // a failure makes Mappings unknown, but does not fail the command
 	}
 
 	// Only the routes tell which other namespaces matter, and which EndpointSlices.

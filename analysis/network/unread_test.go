@@ -1,6 +1,7 @@
 package network
 
 import (
+	"strings"
 	"testing"
 
 	"fathom/internal/coverage"
@@ -39,6 +40,33 @@ func TestReachWithoutClusterWidePolicies(t *testing.T) {
 	for _, row := range answer.Rows {
 		if peer := row.(*Peer); peer.State != Unknown {
 			t.Errorf("%s %s, want unknown", peer.Who, peer.State)
+		}
+	}
+}
+
+func TestARouteIsNotReadyWhileItsEntryIsUnread(t *testing.T) {
+	for says, c := range map[string]struct {
+		unread  kinds.Resource
+		objects []string
+	}{
+		"No Host is known to accept the Mapping": {
+			kinds.Resource{GVR: watchers.GVR("getambassador.io", "v3alpha1", "hosts"), Kind: "Host", Namespaced: true},
+			[]string{mappingOf("m", "prefix: /, service: api")},
+		},
+		"The endpoints of the controller's Service shop/edge are unknown": {
+			kinds.Resource{GVR: kinds.EndpointSlices(), Kind: "EndpointSlice", Namespaced: true},
+			[]string{
+				mappingOf("m", "prefix: /, service: 'https://www.example.org'"), // has no endpoints of its own
+				object("v1", "Service", "shop/edge", "spec: {selector: {app.kubernetes.io/name: emissary-ingress}, ports: [{port: 80}]}"),
+			},
+		},
+	} {
+		o := origin(t, c.objects...)
+		o.Deny(c.unread)
+
+		route := o.Answer(t, Routes(func(kinds.ObjectName) bool { return true })).Rows[0].(*Route)
+		if route.Cause != "unknown" || !strings.Contains(route.Why, says) {
+			t.Errorf("%s is forbidden: got %s %q, want unknown %q", c.unread.Kind, route.Cause, route.Why, says)
 		}
 	}
 }

@@ -76,6 +76,8 @@ func (c *cluster) judge(r, hiddenBy *Route) {
 		r.judgeHidden(hiddenBy)
 	case len(r.Backends) == 0 && r.Does == "":
 		r.fail(finding.Critical, Problem{Cause: "no backend", Why: "The rule for " + r.Host + r.Match() + " has no backend."})
+	case e.controller == emissary && len(r.hosts) == 0 && c.Unread(hosts):
+		r.mayFail("No Host is known to accept the Mapping. " + c.WhyUnread(hosts))
 	case e.state == Unknown:
 		r.setUnknown(e.says)
 	}
