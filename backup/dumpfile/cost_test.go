@@ -16,31 +16,36 @@ import (
 func BenchmarkNumberOfSecrets(b *testing.B) {
 	const few, many, maxRatio = 10, 100_000, 2
 
-	fastest := func(secrets int) time.Duration {
+	maskerWith := func(secrets int) func(run int) time.Duration {
 		exporter := mask.NewExporter(false)
 		for i := range secrets {
 			random := fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, i)))
 			exporter.LearnSecret(map[string]any{"data": map[string]any{"a": toBase64(random), "b": toBase64("customer-" + random[:12])}})
 		}
 
-		best := time.Hour
 		pages := &pageWriter{archive: newArchive(io.Discard, time.Now(), func(err error) { b.Fatal(err) }), exporter: exporter, resource: "events"}
 
-		for run := range 30 {
+		return func(run int) time.Duration {
 			began := time.Now()
 			for i := range pageObjects {
 				text := fmt.Sprintf("GET /orders/%d for customer-%d took 12ms\nrequest %x done", run, i, sha256.Sum224(fmt.Append(nil, run, i)))
 				pages.add(map[string]any{"kind": "Event", "message": text})
 				exporter.Log(strings.Split(text, "\n"))
 			}
-			best = min(best, time.Since(began))
-		}
 
-		return best
+			return time.Since(began)
+		}
 	}
 
 	for b.Loop() {
-		ratio := float64(fastest(many)) / float64(fastest(few))
+		withMany, withFew := maskerWith(many), maskerWith(few)
+		bestMany, bestFew := time.Hour, time.Hour
+		for run := range 30 { // alternating, because a machine's speed varies from one second to the next
+			bestMany = min(bestMany, withMany(run))
+			bestFew = min(bestFew, withFew(run))
+		}
+
+		ratio := float64(bestMany) / float64(bestFew)
 		if b.ReportMetric(ratio, "many/few"); ratio > maxRatio {
 			b.Errorf("masking takes %.1f times as long with %d Secrets as with %d", ratio, many, few)
 		}
