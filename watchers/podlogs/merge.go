@@ -49,7 +49,8 @@ func merge(parts []*logPart, max int) []Line {
 	for _, p := range parts {
 		queued += p.q.attend()
 	}
-	out := make([]Line, 0, min(max, queued))
+	max = min(max, queued) // one line that arrives meanwhile would make out grow, which copies all others
+	out := make([]Line, 0, max)
 	now := time.Now().UnixNano()
 	for len(out) < max {
 		var first *logPart
