@@ -27,7 +27,7 @@ func (r *reservations) close() {
 	if r.asked != nil {
 		r.state.Close()
 		r.asked.Close()
-		r.asked = nil
+		*r = reservations{table: r.table, gen: r.gen} // a closed feed still holds all rows
 	}
 }
 

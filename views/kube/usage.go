@@ -287,6 +287,7 @@ func (p *metered) Trim(next bool) {
 	p.Pane.Trim(next)
 	if p.uses != nil && p.uses.latest == nil {
 		p.uses.Now = &metrics.Usages{State: p.uses.Now.State}
+		p.uses.reserved.table = nil
 	}
 }
 
