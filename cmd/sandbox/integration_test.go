@@ -69,12 +69,14 @@ func TestSandbox(t *testing.T) {
 	r := start(t, "--seed", "none", "--members", "3", "--nodes", "6", "--encrypt")
 
 	t.Run("the last line says ready", func(t *testing.T) {
-		lines := strings.Split(strings.TrimSpace(r.out.String()), "\n")
+		r.t = t
+		lines := strings.Split(strings.TrimSpace(r.output()), "\n")
 		if last := lines[len(lines)-1]; !strings.HasPrefix(last, "ready in ") {
 			t.Errorf("last line %q", last)
 		}
 	})
 	t.Run("a second up is refused", func(t *testing.T) {
+		r.t = t
 		out, err := r.run("up")
 		if err == nil || !strings.Contains(out, "in use") {
 			t.Errorf("%v: %s", err, out)

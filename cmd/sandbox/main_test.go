@@ -93,7 +93,16 @@ type running struct {
 	t   *testing.T
 	dir layout.Dir
 	up  *exec.Cmd
-	out *bytes.Buffer
+	out string // the file to which up prints
+}
+
+func (r *running) output() string {
+	r.t.Helper()
+	text, err := os.ReadFile(r.out)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	return string(text)
 }
 
 // integration skips unless the suite is asked for.
@@ -114,9 +123,15 @@ func start(t *testing.T, args ...string) *running {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &running{t: t, dir: d, out: &bytes.Buffer{}}
+	// A buffer would be filled by a goroutine, which can lag behind the ready file.
+	out, err := os.Create(filepath.Join(t.TempDir(), "output"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer out.Close()
+	r := &running{t: t, dir: d, out: out.Name()}
 	r.up = command(append([]string{"up", "--dir", path}, args...)...)
-	r.up.Stdout, r.up.Stderr = r.out, r.out
+	r.up.Stdout, r.up.Stderr = out, out
 	if err := r.up.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -131,7 +146,7 @@ func start(t *testing.T, args ...string) *running {
 	r.eventually("the sandbox to be ready", func() bool {
 		select {
 		case <-ended:
-			t.Fatalf("up ended:\n%s", r.out)
+			t.Fatalf("up ended:\n%s", r.output())
 		default:
 		}
 		_, err := os.Stat(d.Ready())

@@ -82,13 +82,14 @@ func (s *Sandbox) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(s.dir.Ready(), nil, 0o600); err != nil {
-		return fmt.Errorf("mark the sandbox ready: %w", err)
-	}
 	s.say("admin kubeconfig  %s", s.dir.AdminKubeconfig())
 	s.say("viewer kubeconfig %s", s.dir.ViewerKubeconfig())
 	s.say("etcd settings     %s", s.dir.EtcdEnv())
 	s.say("ready in %.1fs", time.Since(s.began).Seconds())
+	// The file comes last, so that whoever waits for it finds the output complete.
+	if err := os.WriteFile(s.dir.Ready(), nil, 0o600); err != nil {
+		return fmt.Errorf("mark the sandbox ready: %w", err)
+	}
 	seeded := make(chan struct{})
 	go func() {
 		defer close(seeded)
