@@ -49,10 +49,9 @@ func merge(parts []*logPart, max int) []Line {
 	for _, p := range parts {
 		queued += p.q.attend()
 	}
-	max = min(max, queued) // one line that arrives meanwhile would make out grow, which copies all others
-	out := make([]Line, 0, max)
+	out := make([]Line, 0, min(max, queued))
 	now := time.Now().UnixNano()
-	for len(out) < max {
+	for len(out) < cap(out) {
 		var first *logPart
 		var at time.Time  // time of the oldest line
 		next := endOfTime // time of the oldest line of any other container
@@ -74,7 +73,7 @@ func merge(parts []*logPart, max int) []Line {
 		if first == nil {
 			return out
 		}
-		out = first.q.drainUntil(out, next, max)
+		out = first.q.drainUntil(out, next)
 	}
 	return out
 }

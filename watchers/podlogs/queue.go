@@ -100,12 +100,13 @@ func (q *lineQueue) oldest() (at time.Time, ok bool) {
 	return q.lines[q.head].order, true
 }
 
-// drainUntil moves lines that are not newer than end to out, until that has max lines.
-func (q *lineQueue) drainUntil(out []Line, end time.Time, max int) []Line {
+// drainUntil moves lines that are not newer than end to out, up to its capacity. Growing out for one line that has
+// just arrived would copy all others.
+func (q *lineQueue) drainUntil(out []Line, end time.Time) []Line {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	from := q.head
-	for ; len(out) < max && q.head < len(q.lines) && !q.lines[q.head].order.After(end); q.head++ {
+	for ; len(out) < cap(out) && q.head < len(q.lines) && !q.lines[q.head].order.After(end); q.head++ {
 		out = append(out, q.lines[q.head])
 		q.bytes -= len(q.lines[q.head].Text)
 	}

@@ -259,7 +259,7 @@ func (r *Replay) mergeLogs(ctx context.Context, logs []*savedLog, containers []s
 
 // Drain is like [Stream.Drain].
 func (r *Replay) Drain(max int) []Line {
-	return r.queue.drainUntil(make([]Line, 0, min(max, r.queue.attend())), endOfTime, max)
+	return r.queue.drainUntil(make([]Line, 0, min(max, r.queue.attend())), endOfTime)
 }
 
 // Dropped is like [Stream.Dropped].

@@ -239,7 +239,7 @@ func TestLogSetAddsPods(t *testing.T) {
 		for name := range s.waiting {
 			got = append(got, name+" waits")
 		}
-		for _, l := range s.notes.q.drainUntil(nil, endOfTime, 10) {
+		for _, l := range s.notes.q.drainUntil(make([]Line, 0, 10), endOfTime) {
 			got = append(got, said(l))
 		}
 		slices.Sort(got)
