@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"io"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -16,7 +17,8 @@ import (
 func BenchmarkNumberOfSecrets(b *testing.B) {
 	const few, many, maxRatio = 10, 100_000, 2
 
-	maskerWith := func(secrets int) func(run int) time.Duration {
+	// Only one index is alive at a time, so that the small side does not pay for collecting the large one.
+	timeMasking := func(secrets int) time.Duration {
 		exporter := mask.NewExporter(false)
 		for i := range secrets {
 			random := fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, i)))
@@ -25,24 +27,28 @@ func BenchmarkNumberOfSecrets(b *testing.B) {
 
 		pages := &pageWriter{archive: newArchive(io.Discard, time.Now(), func(err error) { b.Fatal(err) }), exporter: exporter, resource: "events"}
 
-		return func(run int) time.Duration {
-			began := time.Now()
+		var began time.Time
+		for run := range 31 {
+			if run == 1 { // the first run has built the index
+				runtime.GC()
+				began = time.Now()
+			}
+
 			for i := range pageObjects {
 				text := fmt.Sprintf("GET /orders/%d for customer-%d took 12ms\nrequest %x done", run, i, sha256.Sum224(fmt.Append(nil, run, i)))
 				pages.add(map[string]any{"kind": "Event", "message": text})
 				exporter.Log(strings.Split(text, "\n"))
 			}
-
-			return time.Since(began)
 		}
+
+		return time.Since(began)
 	}
 
 	for b.Loop() {
-		withMany, withFew := maskerWith(many), maskerWith(few)
 		bestMany, bestFew := time.Hour, time.Hour
-		for run := range 30 { // alternating, because a machine's speed varies from one second to the next
-			bestMany = min(bestMany, withMany(run))
-			bestFew = min(bestFew, withFew(run))
+		for range 5 { // alternating, because a machine's speed varies from one second to the next
+			bestMany = min(bestMany, timeMasking(many))
+			bestFew = min(bestFew, timeMasking(few))
 		}
 
 		ratio := float64(bestMany) / float64(bestFew)
