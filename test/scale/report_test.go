@@ -54,11 +54,7 @@ func (r *scaleRun) report() {
 	lines = append(lines, r.printLines()...)
 	lines = append(lines, r.sourceLines()...)
 	lines = append(lines, r.dumpLines()...)
-	if !*scaleOnly {
-		was := f.Calm.RSS // of the same process
-		lines = append(lines, kept("memory after ten kinds and back", was, f.Back.RSS), kept(fmt.Sprintf("memory after %v of churn", *scaleHour), was, f.Churned.RSS),
-			line{what: "memory at its end", fathom: mb(f.Churning.RSS), ok: true})
-	}
+	lines = append(lines, r.growthLines()...)
 	var b strings.Builder
 	fmt.Fprintf(&b, "\n%d nodes, %d pods; %s; %s\n", f.Nodes, f.Pods, f.Machine, f.Time)
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
@@ -122,12 +118,6 @@ func (r *scaleRun) targets() target {
 
 func timed(what string, must, got time.Duration) line {
 	return line{what: what, must: ms(must), fathom: ms(got), ok: got <= must}
-}
-
-// kept: memory is within a tenth of what it was at first, in the same process.
-func kept(what string, first, now int64) line {
-	change := float64(now)/float64(first) - 1
-	return line{what: what, must: "within 10%", fathom: fmt.Sprintf("%s, %+.0f%%", mb(now), 100*change), ok: change <= 0.1, gate: true}
 }
 
 func pick[T, V any](all []T, f func(T) V) []V {

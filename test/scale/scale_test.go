@@ -337,6 +337,7 @@ func (r *scaleRun) panes() {
 	<-time.After(giveBack)
 	r.f.Back = r.d.memory()
 	r.note("memory after ten kinds: %s", mb(r.f.Back.RSS))
+	r.profile("kinds-heap", 0)
 }
 
 // answers are the figures of a fathom with :apps and :faults open, which look at all pods.
