@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/internal/finding"
 	"fathom/watchers/scan"
@@ -84,37 +85,65 @@ func (c *cluster) frontOf(e *entry) *service {
 	return all[len(all)-1]
 }
 
-func (e *entry) isSelectedBy(s *service) bool { return e.isController(labels.Set(s.Selector)) }
+func (e *entry) isSelectedBy(s *service) bool {
+	return e.isController(labels.Set(s.Selector)) || e.router != "" && s.Selector[routerLabel] == e.router
+}
 
 func (c *cluster) servicesWhere(keep func(*service) bool) []*service {
 	return scan.ByName(only(slices.Collect(maps.Values(c.services)), keep))
 }
 
-// doubtControllers withdraws the pass of routes whose controller seems to be down. The list of routes watches no pods, so
-// it goes by the endpoints of the controller's Services.
-func (c *cluster) doubtControllers(routes []*Route) {
-	type installation struct{ controller, addresses string } // each Ingress may have an entry of its own
-	doubts := map[installation]string{}
-
-	for _, r := range routes {
-		if r.Health != finding.Fine || r.entry.cloud {
-			continue
-		}
-
-		key := installation{r.entry.controller, strings.Join(r.entry.addresses, " ")}
-		if _, judged := doubts[key]; !judged {
-			doubts[key] = c.controllerDoubt(r.entry)
-		}
-		r.setUnknown(doubts[key])
+// controllerServices returns the Services whose endpoints are the entry's controller. One on hostPorts may have none.
+func (c *cluster) controllerServices(e *entry) []*service {
+	if front := c.frontOf(e); front != nil && len(front.Selector) > 0 {
+		return []*service{front}
 	}
+
+	return c.servicesWhere(e.isSelectedBy)
 }
 
-func (c *cluster) controllerDoubt(e *entry) string {
-	own := c.servicesWhere(e.isSelectedBy)
-	if front := c.frontOf(e); front != nil && len(front.Selector) > 0 {
-		own = []*service{front}
+// byInstallation groups the ready routes by the controller in the cluster that serves them.
+func byInstallation(routes []*Route) [][]*Route {
+	type installation struct{ controller, router, addresses string } // each Ingress may have an entry of its own
+	groups := map[installation][]*Route{}
+
+	for _, r := range routes {
+		key := installation{r.entry.controller, r.entry.router, strings.Join(r.entry.addresses, " ")}
+		if r.Health == finding.Fine && !r.entry.cloud && key != (installation{}) {
+			groups[key] = append(groups[key], r)
+		}
 	}
 
+	return slices.Collect(maps.Values(groups))
+}
+
+// doubtControllers withdraws the pass of routes whose controller seems to be down. Routes are judged without pods, so it
+// goes by the endpoints of the controller's Services. It returns a sentence on the known controllers that it cannot check.
+func (c *cluster) doubtControllers(routes []*Route) string {
+	unchecked := sets.New[string]()
+
+	for _, served := range byInstallation(routes) {
+		e := served[0].entry
+		own := c.controllerServices(e)
+		if len(own) == 0 && e.controller+e.router != "" {
+			unchecked.Insert(cmp.Or(e.controller, e.name))
+		}
+
+		doubt := c.controllerDoubt(own)
+		for _, r := range served {
+			r.mayFail(doubt)
+		}
+	}
+
+	if len(unchecked) == 0 {
+		return ""
+	}
+
+	names := strings.Join(sets.List(unchecked), " or ")
+	return strings.TrimSpace("No Service of " + names + " was found, so its pods were not checked. " + c.WhyUnread(services))
+}
+
+func (c *cluster) controllerDoubt(own []*service) string {
 	serves := func(s *service) bool {
 		hasEndpoint := func(p corev1.ServicePort) bool { return slices.ContainsFunc(c.backings(s, p), isReady) }
 		return slices.ContainsFunc(s.Ports, hasEndpoint)

@@ -35,7 +35,11 @@ func Diagnose(ctx context.Context, r watchers.Reader, of kinds.Resource, selecti
 	found := map[kinds.ObjectName]Diagnosis{}
 	isAsked := func(o kinds.ObjectName) bool { return o.Kind == of.Kind }
 
-	for _, route := range readRoutes(ctx, r, of, selection).judgeRoutes(isAsked) {
+	c := readRoutes(ctx, r, of, selection)
+	routes := c.judgeRoutes(isAsked)
+	c.readControllers(ctx, routes, selection).doubtControllers(routes)
+
+	for _, route := range routes {
 		own := found[route.Object]
 		own.Partial = own.Partial || route.Health != finding.Down
 		own.Doubt = cmp.Or(own.Doubt, route.unsure)
@@ -99,6 +103,32 @@ func readRoutes(ctx context.Context, r watchers.Reader, of kinds.Resource, selec
 	}
 
 	return c
+}
+
+// readControllers returns a cluster with the Services and endpoints of the routes' controllers, which are seldom in the
+// selection. A failure does not fail the command.
+func (c *cluster) readControllers(ctx context.Context, routes []*Route, selection string) *cluster {
+	ctx = coverage.Untracked(ctx)
+	l := lists{Lists: c.lists.Lists, once: map[string]listing{}}
+	installations := byInstallation(routes)
+
+	if selection == "" {
+		l.once[services] = c.lists.once[services]
+	} else if len(installations) > 0 {
+		l.read(ctx, watchers.Query{GVR: kinds.Services()})
+	}
+
+	draft := newCluster(l)
+	names := sets.New[string]()
+
+	for _, served := range installations {
+		for _, s := range draft.controllerServices(served[0].entry) {
+			names.Insert(s.Name)
+		}
+	}
+
+	l.readSlices(ctx, "", names)
+	return newCluster(l)
 }
 
 // readCustom reads custom resources in all namespaces, in the version that the cluster prefers.

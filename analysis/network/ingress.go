@@ -3,6 +3,7 @@ package network
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -205,6 +206,11 @@ func (r *Route) annotate(has map[string]string, to *networkingv1.IngressServiceB
 	case r.entry.controller == "traefik":
 		r.scheme, r.unranked = map[string]string{"web": "http", "websecure": "https"}[has[traefik+"entrypoints"]], has[traefik+"priority"] != ""
 		r.listeners = entryPointName.FindAllString(has[traefik+"entrypoints"], -1)
+
+		if r.tlsAnnotation = traefikTLS(has); r.tlsAnnotation != "" {
+			r.doubt = cmp.Or(r.doubt, when(r.scheme == "http", "The route needs TLS, but is only on entry point web."))
+			r.scheme = "https"
+		}
 	case r.entry.inOrder:
 		if r.unranked = to != nil && has[alb+"conditions."+to.Name] != ""; r.unranked {
 			r.doubt = "The conditions annotation is not evaluated."
@@ -212,6 +218,17 @@ func (r *Route) annotate(has map[string]string, to *networkingv1.IngressServiceB
 		defaultPort := either(has[alb+"certificate-arn"] == "", "80", "443")
 		r.listeners = portNumber.FindAllString(cmp.Or(has[alb+"listen-ports"], defaultPort), -1)
 	}
+}
+
+// traefikTLS returns an annotation that gives Traefik's router a TLS section, or "". Such a router ignores plain HTTP.
+func traefikTLS(has map[string]string) string {
+	for _, key := range slices.Sorted(maps.Keys(has)) {
+		if key == traefik+"tls" && strings.EqualFold(has[key], "true") || strings.HasPrefix(key, traefik+"tls.") {
+			return key
+		}
+	}
+
+	return ""
 }
 
 // ingressPath sets how a path is matched. What ImplementationSpecific means is known of the most common controllers.

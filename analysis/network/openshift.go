@@ -119,6 +119,10 @@ func newOpenShiftRoute(row *kinds.Custom[openShiftRoute], host string) *Route {
 		r.termination = tls.Termination
 		r.leaf = certs.ParseLeaf([]byte(tls.Certificate))
 
+		if strings.EqualFold(tls.Termination, "reencrypt") { // the router answers 503 unless it can verify the pod
+			r.doubt = "Termination is reencrypt, and the backend's certificate is not evaluated."
+		}
+
 		switch r.scheme = ""; tls.InsecureEdgeTerminationPolicy {
 		case "Allow":
 		case "Redirect":

@@ -229,6 +229,11 @@ func (t *tracer) unrouted(u *url.URL, ofHost []*Route) {
 			t.hop(atRoute, r.Object, called(r.Object)+" only accepts "+r.scheme+".").fails(Blocks, notFound, fix)
 			return
 		}
+		if r.tlsAnnotation != "" {
+			t.hop(atRoute, r.Object, called(r.Object)+" only accepts https, because of annotation "+r.tlsAnnotation+".").
+				fails(Suspect, notFound, "Use https, unless Traefik already redirects to it.")
+			return
+		}
 		t.hop(atRoute, r.Object, called(r.Object)+" is exposed only on Traefik's entry point for "+r.scheme+".").
 			fails(Suspect, "HTTP 404", "Use "+r.scheme+" or change the router.entrypoints annotation, unless Traefik already redirects to "+r.scheme+".")
 		return

@@ -79,6 +79,7 @@ type Route struct {
 
 	queryPatterns map[string]*regexp.Regexp // for parameters that are not compared as text; nil if Go cannot read one
 	toHTTPS       string                    // says that plain HTTP is redirected
+	tlsAnnotation string                    // by which Traefik takes only HTTPS
 	termination   string                    // of TLS, by an OpenShift Route
 	leaf          *x509.Certificate         // that an OpenShift Route embeds
 	unresolved    string                    // what its controller reports about references that look valid
@@ -267,9 +268,9 @@ func (c *cluster) routes() []*Route {
 func Routes(shows func(kinds.ObjectName) bool) scan.Question {
 	return ask(func(_ context.Context, c *cluster) scan.Answer {
 		routes := c.judgeRoutes(shows)
-		c.doubtControllers(routes)
+		unchecked := c.doubtControllers(routes)
 
-		return scan.Answer{Rows: feed.AsRows(routes), Note: c.foreignRoutes()}
+		return scan.Answer{Rows: feed.AsRows(routes), Note: strings.TrimSpace(c.foreignRoutes() + " " + unchecked)}
 	}, ofNamespaces, ofServices, ofRoutes, ofForeignRoutes)
 }
 

@@ -70,3 +70,18 @@ func TestARouteIsNotReadyWhileItsEntryIsUnread(t *testing.T) {
 		}
 	}
 }
+
+func TestRoutesNameAControllerThatWasNotChecked(t *testing.T) {
+	const unchecked = "No Service of ingress-nginx was found, so its pods were not checked."
+	all := Routes(func(kinds.ObjectName) bool { return true })
+	o := origin(t, ingress("i", "nginx", rootOf("a.test", "api")), ingressClasses[0])
+
+	if note := o.Answer(t, all).Note; note != unchecked {
+		t.Errorf("without a Service: got %q, want %q", note, unchecked)
+	}
+
+	o.PutYAML(t, object("v1", "Service", "shop/edge", "spec: {selector: {app.kubernetes.io/name: ingress-nginx}}"))
+	if note := o.Answer(t, all).Note; note != "" {
+		t.Errorf("with a Service: got %q, want no note", note)
+	}
+}

@@ -42,11 +42,12 @@ func (s *site) backend(namespace string) string {
 	return name
 }
 
-func (s *site) ingress(host, pathType, path string) {
+func (s *site) ingress(host, pathType, path string, annotations ...string) {
 	s.add(`apiVersion: networking.k8s.io/v1
 kind: Ingress
-metadata: {name: $1, namespace: default}
-spec: {ingressClassName: traefik, rules: [{host: "$2", http: {paths: [{path: "$3", pathType: $4, backend: {service: {name: $1, port: {number: 80}}}}]}}]}`, s.backend("default"), host, path, pathType)
+metadata: {name: $1, namespace: default, annotations: {$5}}
+spec: {ingressClassName: traefik, rules: [{host: "$2", http: {paths: [{path: "$3", pathType: $4, backend: {service: {name: $1, port: {number: 80}}}}]}}]}`,
+		s.backend("default"), host, path, pathType, strings.Join(annotations, ", "))
 }
 
 // route adds an HTTPRoute of a namespace, whose backend may be in another.
@@ -84,6 +85,11 @@ spec: {from: [{group: gateway.networking.k8s.io, kind: HTTPRoute, namespace: def
 		{"b.test", "Prefix", "/api"}, {"b.test", "ImplementationSpecific", "/cart"}, {"b.test", "Exact", "/"}, {"*.w.test", "Prefix", "/api"}, {"*.w.test", "Exact", "/cart"}} {
 		s.ingress(r[0], r[1], r[2])
 	}
+	const tls = "traefik.ingress.kubernetes.io/router.tls"
+	s.ingress("tls.test", "Prefix", "/", tls+": 'false'")
+	s.ingress("tls.test", "Prefix", "/api", tls+": 'true'")
+	s.ingress("tls.test", "Prefix", "/cart", tls+".certresolver: acme")
+	s.ingress("tls.test", "Prefix", "/health", tls+".domains.0.main: tls.test")
 	path := func(kind, value string) string { return fmt.Sprintf("path: {type: %s, value: %s}", kind, value) }
 	for _, match := range []string{path("PathPrefix", "/"), path("PathPrefix", "/api"), path("Exact", "/api"), path("PathPrefix", "/api/v2/"), path("Exact", "/health") + ", method: POST",
 		path("PathPrefix", "/cart") + ", headers: [{name: x-canary, value: 'yes'}]", path("PathPrefix", "/api") + ", queryParams: [{name: v, value: '2'}]"} {
@@ -119,7 +125,7 @@ spec: {from: [{group: gateway.networking.k8s.io, kind: HTTPRoute, namespace: def
 		return nil
 	})
 	outcomes := map[string]int{}
-	for _, host := range strings.Fields("a.test A.Test b.test x.w.test x.y.w.test w.test shop.gw.test x.gw.test x.y.gw.test gw.test granted.gw.test own.test other.test") {
+	for _, host := range strings.Fields("a.test A.Test b.test x.w.test x.y.w.test w.test shop.gw.test x.gw.test x.y.gw.test gw.test granted.gw.test own.test other.test tls.test") {
 		for _, path := range strings.Fields("/ /api /api/ /apix /API /api/v1 /api/v2 /api/v2/users /api/v2/users/ /api/v1?v=2 /api?v=2 /health /health/ /cart /cart/1 /carts") {
 			var service, stops, doubt string
 			for _, h := range printed[struct{ Hop, State, Object, Sees, Why string }](t, c, "path", "http://"+host+path) {
