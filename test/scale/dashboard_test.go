@@ -61,7 +61,7 @@ func showsDashboard(s *pty.Screen) bool {
 }
 
 func (r *scaleRun) openWithEtcd(view string, isShown func(*pty.Screen) bool) {
-	r.d = openDash(r.t, r.c.Kubeconfig(), "--host-root", r.c.HostRoot(), "-A", "-c", view)
+	r.startWith("--host-root", r.c.HostRoot(), "-A", "-c", view)
 	r.d.wait(completeTimeout, view, isShown)
 }
 

@@ -206,7 +206,11 @@ func (r *scaleRun) open() {
 // start starts fathom with the list of all pods.
 func (r *scaleRun) start() {
 	r.t.Helper()
-	args := []string{"-c", "pods -A"}
+	r.startWith("-c", "pods -A")
+}
+
+func (r *scaleRun) startWith(args ...string) {
+	r.t.Helper()
 	if *scaleProfile != "" {
 		args = append(args, "--pprof", "127.0.0.1:0")
 	}
