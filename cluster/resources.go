@@ -63,30 +63,58 @@ var habits = map[string]string{
 // group, it returns the first match in the server's order, and prefers plurals over singulars, short names and kinds,
 // in this order.
 func (r *Resources) Lookup(name string) (Resource, bool) {
-	name = strings.ToLower(name)
-	short, rest, qualified := strings.Cut(name, ".")
-	match := func(want string, in func(Resource) bool) (Resource, bool) {
-		for _, by := range []func(Resource) bool{
-			func(x Resource) bool { return x.Name == want },
-			func(x Resource) bool { return x.Singular == want },
-			func(x Resource) bool { return slices.Contains(x.ShortNames, want) },
-			func(x Resource) bool { return strings.ToLower(x.Kind) == want },
-			func(x Resource) bool { return x.Name == habits[want] },
-		} {
-			for _, x := range r.List {
-				if by(x) && in(x) {
-					return x, true
-				}
-			}
+	word, group, qualified := strings.Cut(strings.ToLower(name), ".")
+	habit := habits[word]
+
+	// One pass without allocations, because completion looks up every view's name for each key.
+	var found *Resource
+	best := noMatch
+
+	for i := range r.List {
+		x := &r.List[i]
+		if match := x.matchName(word, habit); match < best && (!qualified || x.isIn(group)) {
+			found, best = x, match
 		}
+	}
+
+	if found == nil {
 		return Resource{}, false
 	}
-	if !qualified {
-		return match(name, func(Resource) bool { return true })
+	return *found, true
+}
+
+// nameMatch is how a word names a resource. A lower value is preferred.
+type nameMatch int
+
+const (
+	byPlural nameMatch = iota
+	bySingular
+	byShortName
+	byKind
+	byHabit
+	noMatch
+)
+
+func (r *Resource) matchName(word, habit string) nameMatch {
+	switch {
+	case r.Name == word:
+		return byPlural
+	case r.Singular == word:
+		return bySingular
+	case slices.Contains(r.ShortNames, word):
+		return byShortName
+	case len(r.Kind) == len(word) && strings.EqualFold(r.Kind, word):
+		return byKind
+	case r.Name == habit:
+		return byHabit
+	default:
+		return noMatch
 	}
-	return match(short, func(x Resource) bool {
-		return x.Group == rest || strings.TrimSuffix(x.Version+"."+x.Group, ".") == rest
-	})
+}
+
+// isIn takes a group, or a version and a group.
+func (r *Resource) isIn(group string) bool {
+	return r.Group == group || strings.TrimSuffix(r.Version+"."+r.Group, ".") == group
 }
 
 const resourcesTTL = time.Minute
