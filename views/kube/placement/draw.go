@@ -208,7 +208,7 @@ func (p *placement) describeNode(n *placedNode) string {
 		parts = append(parts, "taints "+strings.Join(kube.TaintList(n.Node.Taints), ", "))
 	}
 	if len(n.Pods) > 0 && p.lay.nodeH == 1 {
-		parts = append(parts, describeWorkloads(n))
+		parts = append(parts, describeWorkloads(p.groups.of(n)))
 	}
 
 	return strings.Join(parts, " · ")

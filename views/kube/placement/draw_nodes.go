@@ -158,8 +158,7 @@ func (p *placement) drawGroup(a draw.Area, y int, z *placedZone) {
 // topWorkloads limits how many workloads of a node are named in its details.
 const topWorkloads = 4
 
-func describeWorkloads(n *placedNode) string {
-	groups := groupPods(n)
+func describeWorkloads(groups []podGroup) string {
 	names := make([]string, len(groups))
 	for i, g := range groups[:min(len(groups), topWorkloads+1)] {
 		names[i] = g.pods[0].Namespace + "/" + g.shortName()

@@ -12,6 +12,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views/kube"
 	"fathom/watchers/kinds"
+	"fathom/watchers/summary"
 )
 
 // interest decides which pods keep their names when not all fit.
@@ -44,6 +45,37 @@ func interestOf(pod *kinds.PodRow, matches bool) interest {
 	default:
 		return ordinary
 	}
+}
+
+// groupCache keeps the groups of the nodes that were drawn, since most stay the same from one picture to the next.
+type groupCache struct {
+	current, previous map[*summary.NodePods][]podGroup
+}
+
+// advance begins a new picture. The groups depend on what matches, so none survive a new matcher.
+func (c *groupCache) advance(sameMatcher bool) {
+	c.current, c.previous = nil, c.current
+	if !sameMatcher {
+		c.previous = nil
+	}
+}
+
+func (c *groupCache) of(n *placedNode) []podGroup {
+	if groups, ok := c.current[n.NodePods]; ok {
+		return groups
+	}
+
+	groups, ok := c.previous[n.NodePods]
+	if !ok {
+		groups = groupPods(n)
+	}
+
+	if c.current == nil {
+		c.current = map[*summary.NodePods][]podGroup{}
+	}
+	c.current[n.NodePods] = groups
+
+	return groups
 }
 
 // groupPods returns the most interesting group first. It relies on the pods of a workload being next to each other.
@@ -168,7 +200,7 @@ func (p *placement) drawPods(a draw.Area, n *placedNode) {
 		a.Text(0, 0, theme.Dim, safe.Lit("no pods"))
 	}
 
-	groups := groupPods(n)
+	groups := p.groups.of(n)
 	for _, how := range namings {
 		if p.lay.form != asLines || how.full && !p.lay.fullNames || !how.flow(groups, a.W(), a.H(), func(int, int, podGroup, string) {}) {
 			continue

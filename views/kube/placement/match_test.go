@@ -49,5 +49,21 @@ func TestBarePodsKeepTheirNames(t *testing.T) {
 		pod.Workload = kinds.ObjectName{}
 	}
 
-	testviews.MustSay(t, describeWorkloads(&placementPane(t, false, pic, "").pic.nodes[0]), "shop/web-0-0", "shop/web-0-1")
+	testviews.MustSay(t, describeWorkloads(groupPods(&placementPane(t, false, pic, "").pic.nodes[0])), "shop/web-0-0", "shop/web-0-1")
+}
+
+func TestANewSelectionRegroupsUnchangedNodes(t *testing.T) {
+	pic := placementFixture(1, 2, 9)
+	p := placementPane(t, false, pic, "")
+	firstGroup := func() *podGroup { return &p.groups.of(&p.pic.nodes[0])[0] }
+
+	before := firstGroup()
+	if p.show(pic); firstGroup() != before {
+		t.Error("an unchanged node was grouped again")
+	}
+
+	p.Link(pane.Selection{Object: pane.Object{GVR: kinds.Nodes(), Name: p.pic.nodes[0].Node.Name}})
+	if p.show(pic); firstGroup().interest != highlighted {
+		t.Errorf("the selected node's first group has interest %d, want highlighted", firstGroup().interest)
+	}
 }

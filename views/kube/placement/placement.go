@@ -48,6 +48,7 @@ type placement struct {
 	gone   bool   // the selected item has disappeared, and the cursor has not moved since
 	moved  bool   // by the user
 	lay    placementLayout
+	groups groupCache
 }
 
 func View() views.View {
@@ -106,6 +107,7 @@ func (p *placement) Close() {
 func (p *placement) Trim(bool) {
 	if p.source == nil {
 		p.snap, p.pic = &watchers.DerivedSnapshot[placed]{}, &placed{}
+		p.groups = groupCache{}
 		p.lay.grid = newPlacedGrid(p.pic, p.lay.grid.across)
 	}
 }
@@ -131,6 +133,7 @@ func (p *placement) take(s *watchers.DerivedSnapshot[placed]) {
 	asked := s.Value.query.matcher != p.pic.query.matcher || s.Value.query.room != p.pic.query.room
 
 	p.moved = p.moved && (s.Value.query.matcher == p.pic.query.matcher || p.filtered != nil || p.linked == nil)
+	p.groups.advance(s.Value.query.matcher == p.pic.query.matcher)
 	p.snap, p.pic = s, s.Value
 	p.lay.grid = newPlacedGrid(p.pic, p.lay.grid.across)
 
