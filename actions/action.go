@@ -162,7 +162,6 @@ type Request struct {
 	// Override is the phrase that the user typed to override a [Refusal].
 	Override string
 	Edits    []edits.Edit         // what the question said will change; see [Action.Try]
-	Keep     func(*Undo)          // keeps what is needed to take the change back; may be nil
 	Shown    *cluster.Recognition // the cluster that the question named
 	// Lossless, for a step, means that the question named no loss of data for its object.
 	Lossless bool
@@ -173,6 +172,7 @@ type Request struct {
 	tell      func(doing string, done, total int64)
 	stopping  func() bool
 	dryRun    bool
+	keeper    *keeper
 }
 
 // Stopping reports whether the user has asked to stop. A Do that waits before it sends something returns a [StoppedError] then.
@@ -198,7 +198,7 @@ type Action struct {
 	// RiskOf raises Risk for some targets. It may be nil. See [Runner.Risk].
 	RiskOf func(c *cluster.Cluster, t Target) Risk
 	// Loses says what data the action destroys with this input. It may read. If there is any, the question names it and is
-	// confirmed with the name, whatever Risk says. An action that writes objects gets it from loss.OfWrites; for others it may be nil.
+	// confirmed with the name, whatever Risk says. An action on objects gets it from package loss; for others it may be nil.
 	Loses LossCheck
 	// AmountsTo returns another action whose rules apply too with this input, or nil. It may be nil.
 	AmountsTo func(input string) *Action
@@ -252,6 +252,8 @@ type Action struct {
 	Undoes Undone
 	// Exclusive actions do not run at the same time in one fathom (etcd maintenance).
 	Exclusive bool
+
+	withoutUndo string // see [Action.UndoWarning]
 }
 
 // Undone names a change that is taken back.

@@ -12,7 +12,7 @@ import (
 type announcement struct {
 	losses  bool     // it named a loss, or could not rule one out
 	objects []Target // whose writes these are about
-	claims  []Target // see [Losses]
+	claims  []Target // see [Loss]
 }
 
 func containsObject(all []Target, t Target) bool {
@@ -22,8 +22,8 @@ func containsObject(all []Target, t Target) bool {
 	})
 }
 
-func (a announcement) covers(now Losses) bool {
-	newObject := slices.ContainsFunc(now.Each[0].AtRisk, func(t Target) bool { return !containsObject(a.objects, t) })
+func (a announcement) covers(now Loss) bool {
+	newObject := slices.ContainsFunc(now.AtRisk, func(t Target) bool { return !containsObject(a.objects, t) })
 	newClaim := slices.ContainsFunc(now.Claims, func(t Target) bool { return !containsObject(a.claims, t) })
 
 	return a.losses && !newObject && !newClaim
@@ -33,8 +33,8 @@ func (a announcement) covers(now Losses) bool {
 func (r *Runner) unannounced(ctx context.Context, c *Confirmation, t Target) error {
 	said, previewed := c.announced[t.UID]
 
-	// A pod's volumes do not change, and a deletion that was confirmed by name includes all that its object has.
-	settled := c.action.Verb == "delete" && (t.Resource == "pods" || said.losses)
+	// A deletion that was confirmed by name includes all that its object has.
+	settled := c.action.Verb == "delete" && said.losses
 	if c.action.Loses == nil || !previewed || settled {
 		return nil
 	}
@@ -42,12 +42,11 @@ func (r *Runner) unannounced(ctx context.Context, c *Confirmation, t Target) err
 	ctx, cancel := context.WithTimeout(ctx, planFor)
 	defer cancel()
 
-	now := c.action.Loses(ctx, r.cluster, c.input, t)
-	if said.covers(now) {
+	loss := c.action.Loses(ctx, r.cluster, LossQuery{Input: c.input, Targets: []Target{t}, Again: true})[0]
+	if said.covers(loss) {
 		return nil
 	}
 
-	loss := now.Each[0]
 	if len(loss.AtRisk) == 0 { // if the object itself cannot be read, the action reports that
 		loss.Unread = nil
 	}

@@ -26,8 +26,9 @@ func TestCheckBeforeSending(t *testing.T) {
 		"another object":  {said: announcement{losses: true}, now: loses, stops: true},
 		"the check fails": {now: Loss{Unread: errors.New("forbidden"), AtRisk: []Target{set}}, stops: true},
 	} {
-		check := func(context.Context, *cluster.Cluster, string, ...Target) Losses {
-			return Losses{Each: []Loss{c.now}, Claims: c.claims}
+		check := func(context.Context, *cluster.Cluster, LossQuery) []Loss {
+			c.now.Claims = c.claims
+			return []Loss{c.now}
 		}
 
 		confirmation := &Confirmation{action: Action{Loses: check}, announced: map[string]announcement{set.UID: c.said}}

@@ -12,15 +12,12 @@ import (
 	"fathom/internal/testutil/testclock"
 )
 
-// writesObject is false for requests that have no object before and after.
+// writesObject is false for requests that change no object.
 func writesObject(r testactions.Request) bool {
-	deletes := r.Method == http.MethodDelete || strings.HasSuffix(r.Path, "/eviction")
-	commands := strings.HasPrefix(r.Path, "/apis/subresources.kubevirt.io/") || strings.HasSuffix(r.Path, "/exec")
-
-	return !deletes && !commands
+	return !strings.HasPrefix(r.Path, "/apis/subresources.kubevirt.io/") && !strings.HasSuffix(r.Path, "/exec")
 }
 
-// Each registered action is run. Whatever it creates or updates must have passed the safety check.
+// Each registered action is run. Whatever it creates, updates, deletes or evicts must have passed the safety check.
 func TestEveryWriteIsChecked(t *testing.T) {
 	exempt := map[string]string{
 		"pods.debug":  "the subresource can only add a container",
@@ -38,18 +35,20 @@ func TestEveryWriteIsChecked(t *testing.T) {
 
 			for _, resource := range a.Resources {
 				if unchecked := findUncheckedWrites(t, a, resource, etcd); len(unchecked) > 0 {
-					t.Errorf("%s writes without loss.OfWrites: %q", a.ID, unchecked)
+					t.Errorf("%s writes without the safety check: %q", a.ID, unchecked)
 				}
 			}
 		}
 	})
 
 	testclock.Run(t, "an action without the check is found", func(t *testing.T) {
-		careless, _ := actions.Set(every(t)).Lookup("objects.label")
-		careless.Loses = nil
+		for _, id := range []string{"objects.label", "objects.delete"} {
+			careless, _ := actions.Set(every(t)).Lookup(id)
+			careless.Loses = nil
 
-		if unchecked := findUncheckedWrites(t, careless, actions.AnyObject, testactions.NewEtcd(t, 3)); len(unchecked) != 1 {
-			t.Errorf("found %q", unchecked)
+			if unchecked := findUncheckedWrites(t, careless, actions.AnyObject, testactions.NewEtcd(t, 3)); len(unchecked) != 1 {
+				t.Errorf("%s: found %q", id, unchecked)
+			}
 		}
 	})
 }
@@ -64,7 +63,7 @@ func findUncheckedWrites(t *testing.T, a actions.Action, resource string, etcd *
 
 	var checked []string
 	if a.Loses != nil {
-		for _, object := range a.Loses(t.Context(), rig.Cluster(), input, target).Each[0].Checked {
+		for _, object := range a.Loses(t.Context(), rig.Cluster(), actions.LossQuery{Input: input, Targets: []actions.Target{target}})[0].Checked {
 			collection := object
 			collection.Name = ""
 			checked = append(checked, strings.Join(object.Path(a.Subresource), "/"), strings.Join(collection.Path(""), "/"))
@@ -82,7 +81,7 @@ func findUncheckedWrites(t *testing.T, a actions.Action, resource string, etcd *
 
 	var unchecked []string
 	for _, request := range api.Mutations() {
-		if writesObject(request) && !slices.Contains(checked, request.Path) {
+		if writesObject(request) && !slices.Contains(checked, strings.TrimSuffix(request.Path, "/eviction")) {
 			unchecked = append(unchecked, request.Method+" "+request.Path)
 		}
 	}

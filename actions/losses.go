@@ -5,19 +5,47 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"fathom/cluster"
 	"fathom/internal/figure"
 )
 
-// LossCheck says what an action destroys with an input. It may read. Package loss has the implementations.
-type LossCheck func(ctx context.Context, c *cluster.Cluster, input string, targets ...Target) Losses
+// LossCheck says what an action destroys, for each target. It may read. Package loss has the implementations.
+type LossCheck func(ctx context.Context, c *cluster.Cluster, query LossQuery) []Loss
 
-// Losses is the data that an action destroys.
-type Losses struct {
-	Each []Loss // for each target
-	// Claims are the volume claims that go, for the user's rules. One without a name stands for those that could not be read.
-	Claims []Target
+// LossQuery is what a [LossCheck] is asked about. Its targets are changed together.
+type LossQuery struct {
+	Input   string
+	Targets []Target
+	// Again marks the check right before sending. Nobody reads its warnings, and it does not search all kinds again.
+	Again bool
+}
+
+// Together returns a check that judges all marked targets at its first call, and answers from that for any of them.
+// Deleting either of two pods may be harmless, but not deleting both.
+func (check LossCheck) Together(marked []Target, timeout time.Duration) LossCheck {
+	byUID := map[string]Loss{}
+	var once sync.Once
+
+	return func(ctx context.Context, c *cluster.Cluster, query LossQuery) []Loss {
+		once.Do(func() {
+			ctx, cancel := context.WithTimeout(ctx, timeout)
+			defer cancel()
+
+			for i, loss := range check(ctx, c, LossQuery{Input: query.Input, Targets: marked}) {
+				byUID[marked[i].UID] = loss
+			}
+		})
+
+		losses := make([]Loss, len(query.Targets))
+		for i, t := range query.Targets {
+			losses[i] = byUID[t.UID]
+		}
+
+		return losses
+	}
 }
 
 // Loss is what follows from an action on one target. Its texts are untrusted.
@@ -27,6 +55,8 @@ type Loss struct {
 	Unread   error    // why further losses cannot be ruled out
 	Checked  []Target // the objects whose writes were checked
 	AtRisk   []Target // those of them that Lines or Unread are about
+	// Claims are the volume claims that go, for the user's rules. One without a name stands for those that could not be read.
+	Claims []Target
 }
 
 // Warnings collects warnings about several objects, so that each is shown once.
@@ -65,20 +95,21 @@ func (r *Runner) Losses(ctx context.Context, a Action, input string, targets ...
 	if a.Loses == nil {
 		return loss
 	}
-	lost := a.Loses(ctx, r.cluster, input, targets...)
+	lost := a.Loses(ctx, r.cluster, LossQuery{Input: input, Targets: targets})
 	var warnings Warnings
 	unread := 0
 	for i, t := range targets {
-		loss.Lines = append(loss.Lines, Headed(t, lost.Each[i].Lines)...)
-		warnings.Add(t, lost.Each[i].Warnings)
-		if lost.Each[i].Unread != nil {
+		loss.Lines = append(loss.Lines, Headed(t, lost[i].Lines)...)
+		loss.Claims = append(loss.Claims, lost[i].Claims...)
+		warnings.Add(t, lost[i].Warnings)
+		if lost[i].Unread != nil {
 			unread++
 		}
 	}
 	if unread > 0 {
 		loss.Lines = append(loss.Lines, fmt.Sprintf("Could not check for data loss on %d of the objects.", unread))
 	}
-	if forbidden, _ := r.restrictedClaims(lost.Claims); forbidden != "" {
+	if forbidden, _ := r.restrictedClaims(loss.Claims); forbidden != "" {
 		loss.Lines = append(loss.Lines, "Some objects will be skipped. "+forbidden)
 	}
 	loss.Warnings = warnings.Lines()
@@ -101,17 +132,16 @@ func DescribeUnread(err error) string {
 // addLosses adds what data an action destroys to its preview, near the top, where it is read without scrolling. It says
 // why the configuration does not allow that, or returns "".
 func (r *Runner) addLosses(ctx context.Context, a Action, t Target, input string, p *Preview) (forbidden string) {
-	found := a.Loses(ctx, r.cluster, input, t)
-	loss := found.Each[0]
+	loss := a.Loses(ctx, r.cluster, LossQuery{Input: input, Targets: []Target{t}})[0]
 	if loss.Unread != nil {
 		loss.Lines = append(loss.Lines, DescribeUnread(loss.Unread))
 	}
 	at := min(1, len(p.Lines))
-	if a.Steps != nil { // the first line is about one of several objects
+	if t.Several() { // the first line is about one of several objects
 		at = 0
 	}
 	p.Lines, p.Destroys = slices.Insert(p.Lines, at, slices.Concat(loss.Lines, loss.Warnings)...), len(loss.Lines) > 0
-	p.announced = announcement{losses: p.Destroys, objects: loss.AtRisk, claims: found.Claims}
-	forbidden, p.MustName = r.restrictedClaims(found.Claims)
+	p.announced = announcement{losses: p.Destroys, objects: loss.AtRisk, claims: loss.Claims}
+	forbidden, p.MustName = r.restrictedClaims(loss.Claims)
 	return forbidden
 }

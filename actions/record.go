@@ -29,12 +29,13 @@ const (
 	annotationMember   = "fathom/member-id"
 	annotationEndpoint = "fathom/endpoint"
 	annotationVersion  = "fathom/version"
-	annotationOSUser   = "fathom/os-user"  // the operating system user who ran fathom, whatever the credentials say
-	annotationOutcome  = "fathom/outcome"  // Status
-	annotationOverride = "fathom/override" // what the user typed to override a refusal
-	annotationRun      = "fathom/run"      // of a step: the audit ID of the action it belongs to
-	annotationUndoes   = "fathom/undoes"   // the audit ID of the change that is taken back
-	annotationStep     = "fathom/step"     // "2/5 Defragment etcd-2"
+	annotationOSUser   = "fathom/os-user"      // the operating system user who ran fathom, whatever the credentials say
+	annotationOutcome  = "fathom/outcome"      // Status
+	annotationOverride = "fathom/override"     // what the user typed to override a refusal
+	annotationRun      = "fathom/run"          // of a step: the audit ID of the action it belongs to
+	annotationUndoes   = "fathom/undoes"       // the audit ID of the change that is taken back
+	annotationNoUndo   = "fathom/without-undo" // "true" if the user has confirmed that no undo record is written
+	annotationStep     = "fathom/step"         // "2/5 Defragment etcd-2"
 )
 
 // record returns the journal record for the intent to send a request.
@@ -71,6 +72,9 @@ func (r *Runner) record(a Action, req Request) journal.Event {
 		}
 	}
 	about[annotationUndoes] = a.Undoes.AuditID
+	if a.withoutUndo != "" {
+		about[annotationNoUndo] = "true"
+	}
 	if near := req.Shown.Near; near.UID != "" {
 		about[annotationNear] = near.Name + " " + near.UID
 	}

@@ -60,7 +60,8 @@ func (r *Runner) deniedByClaims(ctx context.Context, a Action, req Request) stri
 	}
 	ctx, cancel := context.WithTimeout(ctx, planFor)
 	defer cancel()
-	lost := a.Loses(ctx, r.cluster, req.Input, req.Target) // what cannot be read now, the action itself reports
+	// What cannot be read now, the action itself reports.
+	lost := a.Loses(ctx, r.cluster, LossQuery{Input: req.Input, Targets: []Target{req.Target}, Again: true})[0]
 	forbidden, mustName := r.restrictedClaims(lost.Claims)
 	if mustName != "" && !req.named {
 		return notNamed + mustName

@@ -69,6 +69,7 @@ type Confirmation struct {
 	// announced are the losses that the question named, by the UID of each target that it has previewed.
 	announced map[string]announcement
 	track     tracker
+	canKeep   func() error // tries once to write an undo record
 }
 
 // Action returns the confirmed action.
@@ -95,7 +96,7 @@ func (r *Runner) Confirm(a Action, input string, targets ...Target) (*Confirmati
 		return nil, errors.New(why)
 	}
 	return &Confirmation{action: a, input: input, targets: append([]Target(nil), targets...), shown: r.cluster.Recognition(),
-		edits: map[string][]edits.Edit{}, announced: map[string]announcement{}}, nil
+		edits: map[string][]edits.Edit{}, announced: map[string]announcement{}, canKeep: sync.OnceValue(r.journal.CanKeep)}, nil
 }
 
 // Previewed records what the question said about a target, so that exactly this is done. Call it before the run.
@@ -337,8 +338,6 @@ func (r *Runner) end(c *Confirmation) {
 func (r *Runner) one(ctx context.Context, c *Confirmation, t Target, tell func(string, int64, int64)) (o Outcome, stop string) {
 	req := newRequest(c, t)
 	req.tell = tell
-	var lost error
-	req.Keep = func(u *Undo) { lost = r.keep(req, c.action, u) }
 	o = r.withJournal(ctx, c.action, req, nil, func(ctx context.Context) Outcome {
 		err := r.unannounced(ctx, c, t)
 		if err == nil && c.action.Decide != nil && req.Edits == nil {
@@ -347,14 +346,13 @@ func (r *Runner) one(ctx context.Context, c *Confirmation, t Target, tell func(s
 		if err != nil {
 			return OutcomeOf(Unsent(err))
 		}
-		return r.perform(ctx, c.action, req)
+		return r.performUndoably(ctx, c, c.action, req)
 	})
-	if lost != nil && o.Status == Done {
-		o.Message += ". This change cannot be undone with fathom: " + lost.Error()
-	}
 	switch {
 	case o.unwritten:
 		stop = "not started: the journal cannot be written"
+	case o.unkept() != nil:
+		stop = "not started: the undo record cannot be written"
 	case o.Status == Unknown:
 		stop = fmt.Sprintf("not started: the outcome for %s is unknown", t)
 	}

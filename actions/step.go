@@ -281,8 +281,7 @@ func (r *Runner) step(ctx context.Context, c *Confirmation, run Request, steps [
 	a := c.action
 	a.Verb, a.Do, a.Verify, a.Timeout = s.Verb, s.Do, s.Verify, s.Timeout
 	c.track.begin(i)
-	req.Keep = func(u *Undo) { _ = r.keep(req, a, u) } // without it, the step just cannot be undone
-	did := r.withJournal(ctx, a, req, notes, func(ctx context.Context) Outcome { return r.perform(ctx, a, req) })
+	did := r.withJournal(ctx, a, req, notes, func(ctx context.Context) Outcome { return r.performUndoably(ctx, c, a, req) })
 	c.track.end(i, did)
 	return did
 }

@@ -469,6 +469,9 @@ func (d *dialog) run(m *Model, override string) tea.Cmd {
 	return func() tea.Msg {
 		outs := run(value, override)
 		return dialogMsg(func(m *Model) tea.Cmd {
+			if ask := m.askWithoutUndo(d, outs); ask != nil {
+				return tea.Batch(m.acted(d.from, outs), ask)
+			}
 			m.outcome(d, outs)
 			if then := d.c.Then; then != nil && outs[0].Status == actions.Done {
 				return tea.Batch(m.acted(d.from, outs), then(value, outs[0]))

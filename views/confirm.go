@@ -172,11 +172,19 @@ const prepareTimeout = 8 * time.Second
 
 // prepare finds out which cluster an action will change, and how.
 func (c *Catalog) prepare(a pane.ActMsg, input string) (pane.Prepared, []previewed, *cluster.Recognition) {
-	ctx, cancel := context.WithTimeout(c.env.Group.Context(), max(prepareTimeout, a.Action.PreviewTimeout))
+	timeout := max(prepareTimeout, a.Action.PreviewTimeout)
+	if len(a.Targets) > 1 && a.Action.Loses != nil && !a.Action.Etcd {
+		a.Action.Loses = a.Action.Loses.Together(a.Targets, prepareTimeout)
+		timeout += prepareTimeout
+	}
+	ctx, cancel := context.WithTimeout(c.env.Group.Context(), timeout)
 	defer cancel()
 	which := c.env.Runner.Recognize(ctx, a.Action, a.Targets...)
 	p, said := c.preview(ctx, a, input)
 	if why := actions.Unbound(a.Action, which); why != "" && p.Denied == "" {
+		p.Preview = append([]string{why}, p.Preview...)
+	}
+	if why := a.Action.UndoWarning(); why != "" {
 		p.Preview = append([]string{why}, p.Preview...)
 	}
 	if r := actions.Elsewhere(a.Action, which); r != nil && (p.Denied == "" || p.Override != "") {
@@ -215,6 +223,7 @@ func (c *Catalog) preview(ctx context.Context, a pane.ActMsg, input string) (p p
 	var mustName string
 	var cannot []string // why it is not possible for some of the targets
 	var others []actions.Target
+	var failed []previewed // no loss was named for these, so the check before sending must find none
 	for _, t := range a.Targets {
 		d, err := c.env.Runner.Preflight(ctx, a.Action, t)
 		switch {
@@ -235,9 +244,10 @@ func (c *Catalog) preview(ctx context.Context, a pane.ActMsg, input string) (p p
 			if a.Detail != nil && refused.Override != "" {
 				p.Detail = a.Detail(ctx, input)
 			}
-			return p, nil
+			return p, []previewed{{t, about}}
 		case err != nil:
 			cannot = append(cannot, whyNot(t, err))
+			failed = append(failed, previewed{target: t})
 			continue
 		}
 		if a.Action.Verb == "delete" {
@@ -272,7 +282,7 @@ func (c *Catalog) preview(ctx context.Context, a pane.ActMsg, input string) (p p
 	if a.Detail != nil {
 		p.Detail = a.Detail(ctx, input)
 	}
-	return p, said
+	return p, append(said, failed...)
 }
 
 // together returns the lines about several targets. Those that all of them have in common are there once, after the others.

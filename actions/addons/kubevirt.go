@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"fathom/actions"
+	"fathom/actions/loss"
 	"fathom/cluster"
 	"fathom/keymap"
 )
@@ -80,6 +81,7 @@ func KubeVirt() (all actions.Set) {
 		all = append(all, actions.Action{
 			ID: "machines." + v.name, Title: strings.ToUpper(v.name[:1]) + v.name[1:] + " machine", Verb: "update", Subresource: v.name, Resources: []string{"virtualmachines"},
 			Risk: actions.Reversible, Key: keymap.Key{Keys: v.key, Help: v.name, Hint: true}, Follow: v.follow,
+			Loses: loss.OfWrites(v.listEndedPods),
 			Permission: func(t actions.Target) []actions.Permission {
 				return []actions.Permission{{Verb: "update", Group: subresource(t).Group, Resource: v.of, Subresource: v.name, Namespace: t.Namespace, Name: t.Name}}
 			},

@@ -256,8 +256,8 @@ func previewUpdatePeers(ctx context.Context, c *cluster.Cluster, t actions.Targe
 }
 
 // lostByWrongPeers says so if a wrong URL costs the quorum. Without one, the URL cannot be corrected either.
-func lostByWrongPeers(ctx context.Context, s *loss.Survey, t actions.Target, _ string) ([]string, error) {
-	q, m, err := lookAtMember(ctx, s.Cluster, t)
+func lostByWrongPeers(ctx context.Context, c *cluster.Cluster, t actions.Target) ([]string, error) {
+	q, m, err := lookAtMember(ctx, c, t)
 	if err != nil {
 		return nil, err
 	}

@@ -53,6 +53,21 @@ func (j *Journal) Keep(auditID string, data []byte) error {
 	return nil
 }
 
+// CanKeep finds out whether [Journal.Keep] can write a small record now.
+func (j *Journal) CanKeep() error {
+	if j.none != nil {
+		return j.none
+	}
+
+	probe := filepath.Join(j.keptIn(), "probe")
+	if err := private.Write(probe, make([]byte, 1024)); err != nil {
+		return err
+	}
+
+	_ = private.Remove(probe) // another fathom may have removed it
+	return nil
+}
+
 // Keeps returns the audit IDs of the changes for which this is stored.
 func (j *Journal) Keeps() map[string]bool {
 	names, _ := private.List(j.keptIn()) // if it cannot be read, nothing can be taken back

@@ -355,9 +355,11 @@ func applyOne(ctx context.Context, c *cluster.Cluster, r actions.Request, o *uns
 			if err := recheck(ctx, c, r, now.Effect); err != nil {
 				return "", err
 			}
-			if r.Keep != nil {
-				r.Keep(undoOf(r.Target, "", before, &unstructured.Unstructured{Object: now.Stored}, all))
+			if err := r.Keep(undoOf(r.Target, "", before, &unstructured.Unstructured{Object: now.Stored}, all)); err != nil {
+				return "", err
 			}
+		} else if err := r.CanKeep(); err != nil {
+			return "", err
 		}
 		after, err := sendApply(ctx, c, r, before, o)
 		if apierrors.IsConflict(err) && managers(err) == nil && left > 1 {

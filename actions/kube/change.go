@@ -171,8 +171,10 @@ func (a changing) change(ctx context.Context, c *cluster.Cluster, r actions.Requ
 		if len(all) == 0 {
 			return fmt.Sprintf("No change needed: %s %s; nothing was sent", r.Target, a.Done(r)), nil
 		}
-		if r.Keep != nil && !a.Final {
-			r.Keep(undoOf(r.Target, a.Subresource, before, after, all))
+		if !a.Final {
+			if err := r.Keep(undoOf(r.Target, a.Subresource, before, after, all)); err != nil {
+				return "", err
+			}
 		}
 		stored, err := patchObject(ctx, c, r, a.Subresource, before.GetResourceVersion(), edits.Patch(before.Object, after.Object))
 		if apierrors.IsConflict(err) && left > 1 {
@@ -181,8 +183,8 @@ func (a changing) change(ctx context.Context, c *cluster.Cluster, r actions.Requ
 		if err != nil {
 			return "", err
 		}
-		if r.Keep != nil && !a.Final { // with what the API server has made of it
-			r.Keep(undoOf(r.Target, a.Subresource, before, stored, trial{Effect: actions.Effect{Before: before.Object, Stored: stored.Object}}.edits()))
+		if !a.Final { // with what the API server has made of it
+			r.KeepAfter(undoOf(r.Target, a.Subresource, before, stored, trial{Effect: actions.Effect{Before: before.Object, Stored: stored.Object}}.edits()))
 		}
 		return fmt.Sprintf("%s %s", r.Target, a.Done(r)), nil
 	}

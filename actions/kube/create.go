@@ -48,6 +48,9 @@ func creation(id, title, resource string) actions.Action {
 			return lines, nil
 		},
 		Do: func(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+			if err := r.CanKeep(); err != nil {
+				return "", err
+			}
 			o, err := post(ctx, c, r)
 			switch {
 			case err == nil:

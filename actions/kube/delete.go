@@ -114,7 +114,7 @@ func deletion(a actions.Action, always string) actions.Action {
 		if err != nil {
 			return nil, err
 		}
-		return previewDelete(ctx, c, t, o, options), nil
+		return previewDelete(t, o, options), nil
 	}
 	a.Do = func(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
 		options, err := parseDeletion(r.Target, cmp.Or(r.Input, always))
@@ -123,7 +123,7 @@ func deletion(a actions.Action, always string) actions.Action {
 		}
 		return doDelete(ctx, c, r, options)
 	}
-	a.Loses, a.Verify = loss.Of(lostByDeletion), verifyDelete
+	a.Loses, a.Verify = loss.OfDeletions(describeDeletion), verifyDelete
 	return a
 }
 
@@ -135,7 +135,8 @@ func deletionRisk(_ *cluster.Cluster, t actions.Target) actions.Risk {
 	return actions.Reversible
 }
 
-func previewDelete(ctx context.Context, c *cluster.Cluster, t actions.Target, o *unstructured.Unstructured, options map[string]any) []string {
+// previewDelete says how an object is deleted. What follows from that is the safety check's to say.
+func previewDelete(t actions.Target, o *unstructured.Unstructured, options map[string]any) []string {
 	lines := []string{t.String() + " will be deleted."}
 	var seconds *int64
 	if n, ok := options["gracePeriodSeconds"].(int64); ok {
@@ -144,10 +145,7 @@ func previewDelete(ctx context.Context, c *cluster.Cluster, t actions.Target, o 
 	if seconds != nil && *seconds == 0 {
 		lines = []string{t.String() + " will be deleted immediately, with no grace period. Its containers may keep running if the node is unreachable."}
 	}
-	switch options["propagationPolicy"] {
-	case metav1.DeletePropagationOrphan:
-		lines = append(lines, loss.Orphans(ctx, c, t)...)
-	case metav1.DeletePropagationForeground:
+	if options["propagationPolicy"] == metav1.DeletePropagationForeground {
 		lines = append(lines, "The object will stay Terminating until all its dependents are deleted.")
 	}
 	if at := o.GetDeletionTimestamp(); at != nil {
@@ -156,36 +154,14 @@ func previewDelete(ctx context.Context, c *cluster.Cluster, t actions.Target, o 
 	if len(o.GetFinalizers()) > 0 {
 		lines = append(lines, "The object will stay Terminating until its finalizers are removed: "+strings.Join(o.GetFinalizers(), ", ")+".")
 	}
-	switch t.Resource {
-	case "pods":
-		return append(lines, podDeletion(ctx, c, t, seconds)...)
-	case "deployments", "replicasets", "statefulsets", "daemonsets":
-		n, found, _ := unstructured.NestedInt64(o.Object, "status", "replicas")
-		if !found {
-			n, _, _ = unstructured.NestedInt64(o.Object, "status", "currentNumberScheduled")
-		}
-		if n > 0 && options["propagationPolicy"] != metav1.DeletePropagationOrphan {
-			lines = append(lines, fmt.Sprintf("All its pods (%d) will be deleted with it.", n))
-		}
-	case "jobs", "cronjobs":
-		if t.Group == "batch" && options["propagationPolicy"] != metav1.DeletePropagationOrphan {
-			lines = append(lines, endsJobs(o))
-		}
-	case "services":
-		if kind, _, _ := unstructured.NestedString(o.Object, "spec", "type"); kind == "LoadBalancer" {
-			lines = append(lines, "The load balancer will also be deleted. A new one may get a different address.")
-		}
-	case "nodes":
-		lines = append(lines, "The node's pods will also be deleted. The machine keeps running, and its kubelet may register the node again.")
-	case "namespaces", "customresourcedefinitions":
-		lines = append(lines, loss.Contents(ctx, c, t, o)...)
-	case "persistentvolumeclaims", "persistentvolumes":
-		lines = append(lines, loss.StoredData(ctx, c, t, o)...)
+	own, _, _ := unstructured.NestedInt64(o.Object, "spec", "terminationGracePeriodSeconds")
+	if t.Resource == "pods" && seconds == nil && o.GetDeletionTimestamp() == nil {
+		seconds = &own
 	}
-	if owner := metav1.GetControllerOf(o); owner != nil {
-		return append(lines, fmt.Sprintf("Controlled by %s %s, which may re-create it.", owner.Kind, owner.Name))
+	if seconds != nil && *seconds > 0 {
+		lines = append(lines, fmt.Sprintf("Containers will be killed after a grace period of %d s.", *seconds))
 	}
-	return append(lines, loss.WhoReverts(o)...)
+	return lines
 }
 
 func doDelete(ctx context.Context, c *cluster.Cluster, r actions.Request, options map[string]any) (string, error) {
@@ -193,12 +169,12 @@ func doDelete(ctx context.Context, c *cluster.Cluster, r actions.Request, option
 	if err != nil {
 		return "", err
 	}
-	if r.Keep != nil {
-		o, err := actions.GetObject(ctx, c, r.Target, "")
-		if err != nil {
-			return "", err
-		}
-		r.Keep(undoOfDelete(r.Target, o))
+	o, err := actions.GetObject(ctx, c, r.Target, "")
+	if err != nil {
+		return "", err
+	}
+	if err := r.Keep(undoOfDelete(r.Target, o)); err != nil {
+		return "", err
 	}
 	all := map[string]any{"kind": "DeleteOptions", "apiVersion": "v1", "preconditions": map[string]string{"uid": r.Target.UID}}
 	maps.Copy(all, options)
@@ -237,18 +213,7 @@ func verifyDelete(ctx context.Context, c *cluster.Cluster, r actions.Request) (a
 	})
 }
 
-// lostByDeletion says what does not come back after an object was deleted.
-func lostByDeletion(ctx context.Context, s *loss.Survey, t actions.Target, input string) (lines []string, err error) {
-	if t.Resource == "pods" && t.Group == "" { // many are deleted at once, so they are not read one by one
-		return s.WithOwner(ctx, t), nil
-	}
-	o, err := actions.GetObject(ctx, s.Cluster, t, "")
-	if err != nil {
-		return nil, err
-	}
-	lines = s.With(ctx, t, o, slices.Contains(strings.Fields(input), orphan))
-	if lost := undoOfDelete(t, o).Lost; len(lost) > 0 && (t.Resource == "secrets" || metav1.GetControllerOf(o) == nil) {
-		lines = append(lines, "Undo cannot restore these secret values, which fathom does not store: "+strings.Join(lost, ", ")+".")
-	}
-	return lines, nil
+// describeDeletion returns a deletion for the safety check.
+func describeDeletion(t actions.Target, live *unstructured.Unstructured, input string) loss.Change {
+	return loss.Change{Target: t, Before: live, Orphans: slices.Contains(strings.Fields(input), orphan), Unkept: undoOfDelete(t, live).Lost}
 }

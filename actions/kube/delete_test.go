@@ -19,16 +19,16 @@ func testDeletionChoices(t *testing.T) {
 	api.Set("/api/v1", `{"kind":"APIResourceList","groupVersion":"v1","resources":[{"name":"pods","namespaced":true,"kind":"Pod","verbs":["list"]},
 		{"name":"secrets","namespaced":true,"kind":"Secret","verbs":["list"]}]}`)
 	api.Set("/apis/apps/v1", `{"kind":"APIResourceList","groupVersion":"apps/v1","resources":[{"name":"replicasets","namespaced":true,"kind":"ReplicaSet","verbs":["list"]}]}`)
-	api.Set("/api/v1/namespaces/shop/pods", `{"kind":"PartialObjectMetadataList","items":[{"metadata":{"name":"bare"}}]}`)
+	api.Set("/api/v1/namespaces/shop/pods", `{"kind":"PartialObjectMetadataList","items":[{"metadata":{"name":"bare","uid":"bare"}}]}`)
 	api.Set("/apis/apps/v1/namespaces/shop/replicasets", `{"kind":"PartialObjectMetadataList","items":[
-		{"metadata":{"name":"cart-1","ownerReferences":[{"uid":"u-Deployment"}]}},{"metadata":{"name":"other","ownerReferences":[{"uid":"u-other"}]}}]}`)
+		{"metadata":{"name":"cart-1","uid":"cart-1","ownerReferences":[{"uid":"u-Deployment"}]}},{"metadata":{"name":"other","uid":"other","ownerReferences":[{"uid":"u-other"}]}}]}`)
 	r := newRig(t, testactions.Servers{API: api})
 	for _, tc := range []struct {
 		input  string
 		target actions.Target
 		want   []string
 	}{
-		{"orphan", testactions.WorkloadTarget("Deployment"), []string{"These dependents will be orphaned: ReplicaSet cart-1.", "1 other kind could not be read"}},
+		{"orphan", testactions.WorkloadTarget("Deployment"), []string{"These dependents will be orphaned: ReplicaSet cart-1.", "Could not search for dependents: Secret"}},
 		{"orphan", testactions.WorkloadTarget("StatefulSet"), []string{"No dependents to orphan."}},
 		{"foreground", testactions.WorkloadTarget("Deployment"), []string{"until all its dependents are deleted"}},
 		{"grace=60", testactions.PodTarget(), []string{"grace period of 60 s"}},

@@ -13,6 +13,7 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/kubernetes"
 
 	"fathom/actions"
@@ -27,6 +28,9 @@ import (
 // evictFor is how long a drain waits for one pod: until its budget allows the eviction, and then until the pod is gone.
 const evictFor = time.Hour
 
+// foreseeFor limits the forecast, so that the safety check has as much time after it.
+const foreseeFor = 8 * time.Second
+
 // drain cordons a node and evicts its pods, as kubectl drain does, all at the same time. pace is the time between two looks at them.
 func drain(pace time.Duration) actions.Action {
 	return actions.Action{
@@ -37,7 +41,7 @@ func drain(pace time.Duration) actions.Action {
 				{Verb: "patch", Resource: "nodes", Name: t.Name}, {Verb: "list", Resource: "pods"}, {Verb: "create", Resource: "pods", Subresource: "eviction"},
 			}
 		},
-		Preview: previewDrain, Table: true, Loses: cordon().Loses,
+		Preview: previewDrain, Table: true, Loses: loss.OfWrites(listDrain), PreviewTimeout: 2 * foreseeFor,
 		Steps: func(ctx context.Context, c *cluster.Cluster, r actions.Request) ([]actions.Step, error) {
 			f, err := planDrain(ctx, c, r.Target, r.Override)
 			if err != nil {
@@ -68,7 +72,28 @@ func planDrain(ctx context.Context, c *cluster.Cluster, t actions.Target, overri
 	return f, nil
 }
 
+// listDrain implements [loss.Writes]: the cordon, and the evictions.
+func listDrain(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string, check func(int, loss.Change)) error {
+	node, err := actions.GetObject(ctx, c, t, "")
+	if err != nil {
+		return err
+	}
+
+	pods, err := loss.ReadPodsOn(ctx, c, t)
+	if err != nil {
+		return err
+	}
+
+	cordoned := node.DeepCopy()
+	err = unstructured.SetNestedField(cordoned.Object, true, "spec", "unschedulable")
+	check(0, loss.Change{Target: t, Before: node, After: cordoned, Ends: newForecast(nil, pods).pods()})
+
+	return err
+}
+
 func previewDrain(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) ([]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, foreseeFor)
+	defer cancel()
 	f, refused := foresee(ctx, c, t)
 	if f == nil || len(f.leaving) == 0 && refused != nil {
 		return nil, refused

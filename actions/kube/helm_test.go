@@ -50,8 +50,8 @@ func TestHelmNamesTheClaimsOfAnOperator(t *testing.T) {
 }
 func testHelmNamesTheClaimsOfAnOperator(t *testing.T) {
 	r := newRig(t, testactions.Servers{API: claimedAPI(t, "", `,"ownerReferences":[{"apiVersion":"example.com/v1","kind":"Cache","name":"db","uid":"u-db"}]`)})
-	var loss loss.Helm
+	var helm loss.Helm
 	db := actions.Target{Kind: "Cache", Group: "example.com", Version: "v1", Resource: "caches", Namespace: "shop", Name: "db"}
-	loss.Delete(t.Context(), r.Cluster(), db, manifestOf(t, "metadata: {name: db, uid: u-db}"), nil)
-	testactions.WantContains(t, strings.Join(loss.Lines, " "), "Cache shop/db: ", "data-cart-0")
+	helm.Delete(t.Context(), r.Cluster(), loss.Change{Target: db, Before: manifestOf(t, "metadata: {name: db, uid: u-db}")})
+	testactions.WantContains(t, strings.Join(helm.Lines, " "), "Cache shop/db: ", "data-cart-0")
 }

@@ -64,7 +64,7 @@ func setImage() actions.Action {
 			case "CronJob":
 				return []string{"The next Job will use the new image."}
 			}
-			return rollout(before)
+			return nil
 		},
 		Rollout: true,
 		Done:    func(r actions.Request) string { return "uses " + r.Input },

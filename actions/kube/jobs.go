@@ -61,17 +61,3 @@ func activeJobs(cron *unstructured.Unstructured) int {
 	active, _, _ := unstructured.NestedSlice(cron.Object, "status", "active")
 	return len(active)
 }
-
-// endsJobs says what goes with a Job or a CronJob.
-func endsJobs(o *unstructured.Unstructured) string {
-	line, unit := "The CronJob's Jobs, pods and logs will also be deleted.", "Job"
-	n := activeJobs(o)
-	if o.GetKind() == "Job" {
-		pods, _, _ := unstructured.NestedInt64(o.Object, "status", "active")
-		line, unit, n = "The Job's pods and logs will also be deleted.", "pod", int(pods)
-	}
-	if n > 0 {
-		line += " " + figure.Plural(n, "running "+unit) + " will be terminated."
-	}
-	return line
-}

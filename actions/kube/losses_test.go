@@ -3,6 +3,7 @@ package kube
 import (
 	"errors"
 	"fmt"
+	"path"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -35,9 +36,10 @@ func claimedAPI(t *testing.T, policy, meta string) *testactions.API {
 	api.Set("/apis/apps/v1", `{"kind":"APIResourceList","groupVersion":"apps/v1","resources":[
 		{"name":"statefulsets","namespaced":true,"kind":"StatefulSet","verbs":["list"]},{"name":"deployments","namespaced":true,"kind":"Deployment","verbs":["list"]}]}`)
 	api.Set(setPath, cartSet(3, policy))
+	api.Set(path.Dir(setPath), `{"items":[`+cartSet(3, policy)+`]}`)
 	var claims []string
 	for i, name := range []string{"data-cart-0", "data-cart-1", "data-cart-2", "data-cart-7", "data-cart-b-2"} {
-		claims = append(claims, fmt.Sprintf(`{"metadata":{"name":%q,"namespace":"shop"%s},"spec":{"volumeName":"pv-%d"}}`, name, meta, i))
+		claims = append(claims, fmt.Sprintf(`{"metadata":{"name":%q,"uid":%[1]q,"namespace":"shop"%s},"spec":{"volumeName":"pv-%d"}}`, name, meta, i))
 		api.Set(fmt.Sprint("/api/v1/persistentvolumes/pv-", i), `{"spec":{"persistentVolumeReclaimPolicy":"`+[]string{"Recycle", "Retain", "Delete"}[i%3]+`"}}`)
 	}
 	api.Set(claimsPath, `{"kind":"PersistentVolumeClaimList","apiVersion":"v1","items":[`+strings.Join(claims, ",")+`]}`)

@@ -30,7 +30,7 @@ func restart() actions.Action {
 			return unstructured.SetNestedField(o.Object, r.At.Format(time.RFC3339), "spec", "template", "metadata", "annotations", restartedAt)
 		},
 		Preview: func(ctx context.Context, c *cluster.Cluster, _ actions.Target, before, _ *unstructured.Unstructured) []string {
-			return append(warnOfUnmetNeeds(ctx, c, before), rollout(before)...)
+			return warnOfUnmetNeeds(ctx, c, before)
 		},
 		Rollout: true,
 		Done:    func(actions.Request) string { return "is being restarted" },

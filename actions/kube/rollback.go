@@ -1,7 +1,6 @@
 package kube
 
 import (
-	"context"
 	"errors"
 	"slices"
 
@@ -10,7 +9,6 @@ import (
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 
 	"fathom/actions"
-	"fathom/cluster"
 	"fathom/keymap"
 )
 
@@ -52,10 +50,7 @@ func rollBack() actions.Action {
 		ID: "workloads.rollback", Title: "Roll back", Resources: []string{"deployments", "statefulsets", "daemonsets"}, KeyOn: "revisions", Risk: actions.Reversible,
 		Key: keymap.Key{Keys: "r", Help: "roll back", Hint: true},
 	}, Change{
-		Edit: restoreRevision,
-		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, before, _ *unstructured.Unstructured) []string {
-			return rollout(before)
-		},
+		Edit:    restoreRevision,
 		Rollout: true,
 		Done: func(r actions.Request) string {
 			return "was rolled back to revision " + r.Target.Detail[DetailRevision]

@@ -114,9 +114,11 @@ func withWholeObject(ctx context.Context, c *cluster.Cluster, change loss.Change
 		return change, nil
 	}
 
-	// A custom resource may keep its count in another field, so both are set.
+	// A custom resource may keep its count and its selector in other fields, so the Scale's are set.
+	selector, _, _ := unstructured.NestedString(change.Before.Object, "status", "selector")
 	change.Before, change.After = whole, whole.DeepCopy()
 	return change, errors.Join(
+		unstructured.SetNestedField(change.Before.Object, selector, "status", "selector"),
 		unstructured.SetNestedField(change.Before.Object, have, "spec", "replicas"),
 		unstructured.SetNestedField(change.After.Object, want, "spec", "replicas"),
 	)

@@ -21,13 +21,7 @@ func pauseRollout() actions.Action {
 func resumeRollout() actions.Action {
 	return switching(actions.Action{
 		ID: "workloads.resume", Title: "Resume rollout", Resources: []string{"deployments"}, Key: keymap.Key{Keys: "u", Help: "resume the rollout"},
-	}, "paused", false, "is not paused", func(o *unstructured.Unstructured) []string {
-		all, _, _ := unstructured.NestedInt64(o.Object, "status", "replicas")
-		if updated, _, _ := unstructured.NestedInt64(o.Object, "status", "updatedReplicas"); updated >= all {
-			return nil
-		}
-		return append([]string{"Pending changes to the pod template will roll out now."}, rollout(o)...)
-	})
+	}, "paused", false, "is not paused", nil)
 }
 
 func suspendCronJob() actions.Action {

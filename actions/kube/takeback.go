@@ -60,19 +60,17 @@ func undoOfDelete(t actions.Target, o *unstructured.Unstructured) *actions.Undo 
 
 // KeepCreated keeps that a request has created an object.
 func KeepCreated(r actions.Request, o *unstructured.Unstructured) {
-	if r.Keep == nil || o.GetUID() == "" {
+	if o.GetUID() == "" {
 		return
 	}
 	t := r.Target
 	t.Detail, t.Name, t.UID = nil, o.GetName(), string(o.GetUID())
-	r.Keep(&actions.Undo{Target: t, Created: true})
+	r.KeepAfter(&actions.Undo{Target: t, Created: true})
 }
 
-// KeepChanged keeps how to take back the change of an object.
-func KeepChanged(r actions.Request, before, after *unstructured.Unstructured) {
-	if r.Keep != nil {
-		r.Keep(undoOf(r.Target, "", before, after, edits.Between(before.Object, after.Object)))
-	}
+// KeepChanged keeps how to take back the change of an object. After an error, the change must not be sent.
+func KeepChanged(r actions.Request, before, after *unstructured.Unstructured) error {
+	return r.Keep(undoOf(r.Target, "", before, after, edits.Between(before.Object, after.Object)))
 }
 
 // returning says what is different once an object has been created again.
@@ -135,11 +133,8 @@ func takeBack(u actions.Undo, plain, secret []edits.Edit, stays []string) action
 			}
 			return nil
 		},
-		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, before, _ *unstructured.Unstructured) []string {
+		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, _, _ *unstructured.Unstructured) []string {
 			var lines []string
-			if slices.ContainsFunc(u.Edits, func(e edits.Edit) bool { return len(e.Path) > 2 && e.Path[0] == "spec" && e.Path[1] == "template" }) {
-				lines = rollout(before)
-			}
 			if u.Unended != "" {
 				lines = append(lines, fmt.Sprintf("%q has no recorded outcome. If it is still running in another fathom process, stop it there first.", u.Unended))
 			}

@@ -70,6 +70,9 @@ func releasing(volume string, claim actions.Target) actions.Step {
 	return actions.Step{
 		Title: "Release " + v.String(), Verb: "patch", Target: v,
 		Do: func(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+			if err := r.CanKeep(); err != nil { // for the PVC, which follows
+				return "", err
+			}
 			return v.String() + " is reserved for " + claim.String(), release(ctx, c, r, claim)
 		},
 		Verify: func(ctx context.Context, c *cluster.Cluster, _ actions.Request) (actions.Status, string, error) {

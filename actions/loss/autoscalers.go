@@ -12,8 +12,10 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/utils/ptr"
 
 	"fathom/actions"
+	"fathom/internal/ownership"
 )
 
 // checkAutoscaler is for a HorizontalPodAutoscaler, and for KEDA's ScaledObject.
@@ -100,7 +102,7 @@ func findNewFloor(c Change) (floor int, lowered bool) {
 }
 
 func (s *Survey) autoscalersOf(ctx context.Context, t actions.Target) ([]*autoscalingv2.HorizontalPodAutoscaler, error) {
-	all, err := readOnce(&s.mu, s.autoscalers, t.Namespace, func() ([]*autoscalingv2.HorizontalPodAutoscaler, error) {
+	all, err := s.autoscalers.get(t.Namespace, func() ([]*autoscalingv2.HorizontalPodAutoscaler, error) {
 		client := s.Cluster.Kube().Typed().AutoscalingV2().HorizontalPodAutoscalers(t.Namespace)
 		return actions.ListAll[*autoscalingv2.HorizontalPodAutoscaler](ctx, "the autoscalers", client.List)
 	})
@@ -123,12 +125,20 @@ func (s *Survey) autoscalersOf(ctx context.Context, t actions.Target) ([]*autosc
 	}), err
 }
 
-// Expect notes one of several changes that are made together, before any of them is checked. A StatefulSet and its
-// autoscaler usually come in one file, and each is harmless without the other.
-func (s *Survey) Expect(_ int, c Change) {
-	if isStatefulSet(c.Target) || groupResource(c.Target) == "horizontalpodautoscalers.autoscaling" {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.expected = append(s.expected, c)
+// describeOverride says what an autoscaler does with a replica count that was set by hand.
+func describeOverride(hpa *autoscalingv2.HorizontalPodAutoscaler, replicas int) string {
+	least := ptr.Deref(hpa.Spec.MinReplicas, 1)
+	name := fmt.Sprintf("HorizontalPodAutoscaler %s (min %d, max %d)", hpa.Name, least, hpa.Spec.MaxReplicas)
+
+	// An HPA rests at zero. KEDA itself scales from there, and other owners may.
+	switch owner := ownership.ControllerOf(hpa); {
+	case replicas > 0 || least == 0:
+		return name + " will override this replica count."
+	case owner.Group == "keda.sh":
+		return "KEDA ScaledObject " + owner.Name + " will scale it up again: to minReplicaCount, or when a trigger is active. Pause it first."
+	case owner.Kind != "":
+		return fmt.Sprintf("%s belongs to %s %s, which may scale the workload up again.", name, owner.Kind, owner.Name)
+	default:
+		return name + " is disabled until the workload is scaled up again."
 	}
 }

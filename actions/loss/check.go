@@ -5,39 +5,85 @@ import (
 	"errors"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/actions"
-	"fathom/cluster"
 )
 
-// Change is one write of an object, whichever action makes it.
+// Change is one creation, update or deletion of an object, whichever action makes it.
 type Change struct {
 	Target actions.Target
 	Before *unstructured.Unstructured // nil if the object is created
-	After  *unstructured.Unstructured
+	After  *unstructured.Unstructured // nil if the object is deleted
 	// Recorded is a version that remains available, as in a Helm revision, or nil.
 	Recorded *unstructured.Unstructured
 	// Kept means that whoever manages the object leaves this change alone.
 	Kept bool
 	// Scales means that the write goes to the scale subresource.
 	Scales bool
+
+	// Orphans means that a deletion leaves the object's dependents.
+	Orphans bool
+	// Unkept are the fields of a deleted object that its undo record has only masked.
+	Unkept []string
+
+	// Ends are pods that the action evicts or stops without writing the object, so Before and After may both be nil.
+	// The action's own preview names their local data. EndsUnread is why they could not be listed.
+	Ends       []*corev1.Pod
+	EndsUnread error
+}
+
+type operation uint8
+
+const (
+	creation operation = 1 << iota
+	update
+	deletion
+)
+
+func (c Change) operation() operation {
+	switch {
+	case c.Before != nil && c.After != nil:
+		return update
+	case c.Before != nil:
+		return deletion
+	case c.After != nil:
+		return creation
+	default:
+		return 0
+	}
 }
 
 // Result is what follows from a change. Its lines are untrusted text.
 type Result struct {
-	Lost     []string // data that is destroyed, which requires typing the name
-	Warnings []string // other consequences, such as who will revert the change
+	Lost     []string         // data that cannot be had again, which requires typing the name
+	Warnings []string         // other consequences, and the checks that could not be made
+	Claims   []actions.Target // see [actions.Loss]
+
+	ending ending
+	values int // how many lines of Lost are about overwritten secret values
 }
 
 func lost(lines ...string) Result    { return Result{Lost: lines} }
+func lostValues(line string) Result  { return Result{Lost: []string{line}, values: 1} }
 func warning(lines ...string) Result { return Result{Warnings: lines} }
+
+// LosesMoreThanValues reports whether anything is lost besides the secret values that the change overwrites.
+func (r Result) LosesMoreThanValues() bool { return len(r.Lost) > r.values }
+
+func (r *Result) add(other Result) {
+	r.Lost = append(r.Lost, other.Lost...)
+	r.Warnings = append(r.Warnings, filter(other.Warnings, func(line string) bool { return !slices.Contains(r.Warnings, line) })...)
+	r.ending.add(other.ending)
+	r.values += other.values
+}
 
 // rule finds one consequence of a change. An error means that a loss cannot be ruled out.
 type rule struct {
-	resource   string // named in full; empty for all
-	onCreation bool   // the rule also judges a change without Before
-	check      func(*Survey, context.Context, Change) (Result, error)
+	check    func(*Survey, context.Context, Change) (Result, error)
+	on       operation
+	resource string // named in full; empty for all
 }
 
 const (
@@ -50,118 +96,65 @@ const maxNamed = 8
 
 // rules are in the order of the confirmation. docs/actions.md lists them for users.
 var rules = []rule{
-	{check: (*Survey).checkOwners, onCreation: true},
-	{check: (*Survey).checkFinalizers},
-	{check: (*Survey).checkScaleDown, resource: statefulSets},
-	{check: (*Survey).checkAdoption, resource: statefulSets, onCreation: true},
-	{check: (*Survey).checkRetention, resource: statefulSets},
-	{check: (*Survey).checkAutoscaler, onCreation: true},
-	{check: (*Survey).checkReclaiming, resource: "persistentvolumes", onCreation: true},
-	{check: (*Survey).checkSnapshotPolicy, resource: "volumesnapshotcontents.snapshot.storage.k8s.io"},
-	{check: (*Survey).checkDefinition, resource: crds},
-	{check: (*Survey).checkSecretValues, resource: "secrets"},
-	{check: (*Survey).checkTokenAccount, resource: "secrets"},
-	{check: (*Survey).checkTaints, resource: "nodes"},
-	{check: (*Survey).checkTTL, resource: "jobs.batch"},
-	{check: (*Survey).checkActivePods, resource: "jobs.batch"},
-	{check: (*Survey).checkNodeSelection, resource: "daemonsets.apps"},
-	{check: (*Survey).checkPodLabels, resource: "pods"},
-	{check: (*Survey).checkLoadBalancer, resource: "services"},
-	{check: (*Survey).checkHistoryLimits},
-	{check: (*Survey).checkReplicas},
-	{check: (*Survey).checkManagers, onCreation: true},
+	{check: (*Survey).checkWorkloadDeletion, on: deletion},
+	{check: (*Survey).checkNodeDeletion, on: deletion, resource: "nodes"},
+	{check: (*Survey).checkCascade, on: deletion},
+	{check: (*Survey).checkOrphans, on: deletion},
+	{check: (*Survey).checkOwners, on: creation | update},
+	{check: (*Survey).checkFinalizers, on: update},
+	{check: (*Survey).checkScaleDown, on: update, resource: statefulSets},
+	{check: (*Survey).checkAdoption, on: creation, resource: statefulSets},
+	{check: (*Survey).checkRetention, on: update, resource: statefulSets},
+	{check: (*Survey).checkAutoscaler, on: creation | update},
+	{check: (*Survey).checkReclaiming, on: creation | update, resource: "persistentvolumes"},
+	{check: (*Survey).checkSnapshotPolicy, on: update, resource: "volumesnapshotcontents.snapshot.storage.k8s.io"},
+	{check: (*Survey).checkDefinition, on: update, resource: crds},
+	{check: (*Survey).checkSecretValues, on: update, resource: "secrets"},
+	{check: (*Survey).checkTokenAccount, on: update, resource: "secrets"},
+	{check: (*Survey).checkTaints, on: update, resource: "nodes"},
+	{check: (*Survey).checkTTL, on: update, resource: "jobs.batch"},
+	{check: (*Survey).checkActivePods, on: update, resource: "jobs.batch"},
+	{check: (*Survey).checkDeadline, on: update, resource: "jobs.batch"},
+	{check: (*Survey).checkNodeSelection, on: update, resource: "daemonsets.apps"},
+	{check: (*Survey).checkPodLabels, on: update, resource: "pods"},
+	{check: (*Survey).checkLoadBalancer, on: update | deletion, resource: "services"},
+	{check: (*Survey).checkHistoryLimits, on: update},
+	{check: (*Survey).checkReplicas, on: update},
+	{check: (*Survey).checkOrdinals, on: update, resource: statefulSets},
+	{check: (*Survey).checkRollout, on: update},
+	{check: (*Survey).checkMaskedValues, on: update},
+	{check: (*Survey).checkUnkept, on: deletion},
+	{check: (*Survey).checkRecreation, on: deletion},
+	{check: (*Survey).checkBudgets, on: deletion, resource: "pods"},
+	{check: (*Survey).checkManagers, on: creation | update},
 }
 
-// Check is the one safety check of every write. With an error, the result has what could be found out.
+// Check is the one safety check of every change. With an error, the result has what could be found out.
 func (s *Survey) Check(ctx context.Context, change Change) (Result, error) {
 	change.Target.UID = ""
 	if change.Before != nil {
 		change.Target.UID = string(change.Before.GetUID())
 	}
 
-	var result Result
+	own := &Survey{shared: s.shared}
+	result := Result{ending: ending{pods: change.Ends, unread: change.EndsUnread, abrupt: true, localDataNamed: true}}
 	var errs []error
 
 	for _, r := range rules {
 		ofKind := r.resource == "" || r.resource == groupResource(change.Target)
-		applies := change.Before != nil || r.onCreation
-		if !ofKind || !applies {
+		if !ofKind || r.on&change.operation() == 0 {
 			continue
 		}
 
-		found, err := r.check(s, ctx, change)
-		result.Lost = append(result.Lost, found.Lost...)
-		result.Warnings = append(result.Warnings, found.Warnings...)
+		found, err := r.check(own, ctx, change)
+		result.add(found)
 		errs = append(errs, err)
 	}
 
+	result.add(own.describeEnding(ctx, change.Target.Namespace, result.ending))
+	result.Claims = own.deleted
+
 	return result, errors.Join(errs...)
-}
-
-// Writes calls check, possibly concurrently, with each change that an action would make for a target. place is the
-// change's position in the confirmation.
-type Writes func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string, check func(place int, change Change)) error
-
-// OfWrites returns [actions.Action.Loses] for an action that creates or updates objects.
-func OfWrites(writes Writes) actions.LossCheck {
-	return func(ctx context.Context, c *cluster.Cluster, input string, targets ...actions.Target) actions.Losses {
-		s := NewSurvey(c)
-		losses := make([]actions.Loss, len(targets))
-		actions.AtOnce(targets, func(i int, t actions.Target) { losses[i] = s.checkWrites(ctx, writes, t, input) })
-
-		return actions.Losses{Each: losses, Claims: s.deleted}
-	}
-}
-
-type checkedWrite struct {
-	Result
-	place  int
-	target actions.Target
-	err    error
-}
-
-func (s *Survey) checkWrites(ctx context.Context, writes Writes, t actions.Target, input string) actions.Loss {
-	if t.Several() {
-		_ = writes(ctx, s.Cluster, t, input, s.Expect) // the next call returns the error
-	}
-
-	var all []checkedWrite
-
-	err := writes(ctx, s.Cluster, t, input, func(place int, change Change) {
-		result, err := s.Check(ctx, change)
-
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		all = append(all, checkedWrite{result, place, change.Target, err})
-	})
-	slices.SortFunc(all, func(a, b checkedWrite) int { return a.place - b.place })
-
-	var loss actions.Loss
-	if !harmless(err) {
-		loss.Unread = err
-	}
-
-	var warnings actions.Warnings
-	for _, write := range all {
-		loss.Checked = append(loss.Checked, write.target)
-		if len(write.Lost) > 0 || write.err != nil {
-			loss.AtRisk = append(loss.AtRisk, write.target)
-		}
-		if loss.Unread == nil {
-			loss.Unread = write.err
-		}
-
-		if t.Several() {
-			loss.Lines = append(loss.Lines, actions.Headed(write.target, write.Lost)...)
-			warnings.Add(write.target, write.Warnings)
-		} else {
-			loss.Lines = append(loss.Lines, write.Lost...)
-			loss.Warnings = append(loss.Warnings, write.Warnings...)
-		}
-	}
-	loss.Warnings = append(loss.Warnings, warnings.Lines()...)
-
-	return loss
 }
 
 // stringAt returns "" for a field that is missing or no string, and for a nil object.

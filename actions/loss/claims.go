@@ -2,75 +2,29 @@ package loss
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	appsv1 "k8s.io/api/apps/v1"
-	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
 	"fathom/actions"
-	"fathom/cluster"
 	"fathom/internal/figure"
 )
 
-// Survey finds what is lost with objects and their changes. It reads each list and each owner once, for any number of targets.
-// It is safe for concurrent use.
-type Survey struct {
-	Cluster *cluster.Cluster
-
-	mu          sync.Mutex
-	claims      map[string]func() ([]*corev1.PersistentVolumeClaim, error)          // by namespace
-	autoscalers map[string]func() ([]*autoscalingv2.HorizontalPodAutoscaler, error) // by namespace
-	owned       map[string]func() (ownedObjects, error)                             // by namespace
-	replicaSets map[string]func() ([]*appsv1.ReplicaSet, error)                     // by namespace
-	owners      map[ownerKey]func() (*unstructured.Unstructured, error)
-	deleted     []actions.Target // see [actions.Losses]
-	expected    []Change         // see [Survey.Expect]
-}
-
 func (s *Survey) willDelete(namespace, claim string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	s.deleted = append(s.deleted, actions.ClaimTarget(namespace, claim))
-}
-
-// NewSurvey returns a survey that has read nothing yet.
-func NewSurvey(c *cluster.Cluster) *Survey {
-	return &Survey{
-		Cluster:     c,
-		claims:      map[string]func() ([]*corev1.PersistentVolumeClaim, error){},
-		autoscalers: map[string]func() ([]*autoscalingv2.HorizontalPodAutoscaler, error){},
-		owned:       map[string]func() (ownedObjects, error){},
-		replicaSets: map[string]func() ([]*appsv1.ReplicaSet, error){},
-		owners:      map[ownerKey]func() (*unstructured.Unstructured, error){},
-	}
-}
-
-// readOnce returns what read has returned for the first caller with this key.
-func readOnce[K comparable, V any](mu *sync.Mutex, all map[K]func() (V, error), key K, read func() (V, error)) (V, error) {
-	mu.Lock()
-	if all[key] == nil {
-		all[key] = sync.OnceValues(read)
-	}
-	get := all[key]
-	mu.Unlock()
-	return get()
 }
 
 // claimsIn returns the claims of a namespace, or of all. The slice must not be modified.
 func (s *Survey) claimsIn(ctx context.Context, namespace string) ([]*corev1.PersistentVolumeClaim, error) {
-	return readOnce(&s.mu, s.claims, namespace, func() ([]*corev1.PersistentVolumeClaim, error) {
+	return s.claims.get(namespace, func() ([]*corev1.PersistentVolumeClaim, error) {
 		k, err := actions.KubeOf(s.Cluster)
 		if err != nil {
 			return nil, err
@@ -79,51 +33,8 @@ func (s *Survey) claimsIn(ctx context.Context, namespace string) ([]*corev1.Pers
 	})
 }
 
-// ownedClaims returns the claims that the garbage collector deletes after an object. Those of ephemeral volumes are left
-// out: like an emptyDir, they are meant to go with their pod.
-func (s *Survey) ownedClaims(ctx context.Context, t actions.Target) (owned []*corev1.PersistentVolumeClaim, err error) {
-	all, err := s.claimsIn(ctx, t.Namespace)
-	for _, c := range all {
-		if by := metav1.GetControllerOf(c); by != nil && by.Kind == "Pod" && strings.HasPrefix(c.Name, by.Name+"-") {
-			continue
-		}
-		goes, failed := s.collected(ctx, c, t, nil)
-		if goes {
-			owned = append(owned, c)
-		}
-		err = errors.Join(err, failed)
-	}
-	return owned, err
-}
-
-// collected reports whether an object loses all its owners when t is deleted. below are the objects that led to it,
-// because references can form a circle.
-func (s *Survey) collected(ctx context.Context, o metav1.Object, t actions.Target, below []types.UID) (goes bool, err error) {
-	for _, ref := range o.GetOwnerReferences() {
-		if string(ref.UID) == t.UID {
-			goes = true
-			continue
-		}
-		if t.Resource == "pods" || slices.Contains(below, ref.UID) {
-			return false, nil
-		}
-		owner, err := s.owner(ctx, o.GetNamespace(), ref)
-		if harmless(err) && err != nil { // it is gone, and holds nothing
-			continue
-		}
-		if err != nil {
-			return goes, err
-		}
-		if too, err := s.collected(ctx, owner, t, append(slices.Clip(below), ref.UID)); !too {
-			return false, err
-		}
-		goes = true
-	}
-	return goes, nil
-}
-
 func (s *Survey) owner(ctx context.Context, namespace string, ref metav1.OwnerReference) (*unstructured.Unstructured, error) {
-	return readOnce(&s.mu, s.owners, keyOfOwner(namespace, ref), func() (*unstructured.Unstructured, error) {
+	return s.owners.get(keyOfOwner(namespace, ref), func() (*unstructured.Unstructured, error) {
 		all, err := s.Cluster.Kube().Resources(ctx)
 		if err != nil {
 			return nil, err
@@ -172,8 +83,7 @@ func ordinalOf(c *corev1.PersistentVolumeClaim, set *appsv1.StatefulSet) (n int,
 
 // lostWithSet names the claims that are deleted with a StatefulSet: those that it owns, and those that its controller is
 // about to give it.
-func (s *Survey) lostWithSet(ctx context.Context, t actions.Target, o *unstructured.Unstructured) []string {
-	goes, _ := s.ownedClaims(ctx, t) // without the policy, it owns none unless somebody has arranged that
+func (s *Survey) lostWithSet(ctx context.Context, t actions.Target, o *unstructured.Unstructured, goes []*corev1.PersistentVolumeClaim) []string {
 	set, err := actions.Typed[appsv1.StatefulSet](o)
 	if err != nil || retention(set).WhenDeleted != appsv1.DeletePersistentVolumeClaimRetentionPolicyType || len(set.Spec.VolumeClaimTemplates) == 0 {
 		return s.fates(ctx, goes)

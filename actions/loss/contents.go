@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
 	"fathom/actions"
@@ -16,8 +15,12 @@ import (
 	"fathom/internal/figure"
 )
 
-// Contents says what is deleted with a namespace or a custom resource definition, with the number of each kind.
-func Contents(ctx context.Context, c *cluster.Cluster, t actions.Target, o *unstructured.Unstructured) []string {
+// describeContents says what is deleted with a namespace or a custom resource definition, with the number of each kind.
+func (s *Survey) describeContents(ctx context.Context, t actions.Target) []string {
+	if s.again {
+		return []string{"All its objects will also be deleted."}
+	}
+	c := s.Cluster
 	all, err := c.Kube().Resources(ctx)
 	if err != nil {
 		return []string{"Could not determine what else will be deleted: " + cluster.Explain(err)}
@@ -64,36 +67,6 @@ func Contents(ctx context.Context, c *cluster.Cluster, t actions.Target, o *unst
 	}
 	if unread > 0 {
 		lines = append(lines, fmt.Sprintf("Objects of %s could not be counted, but will also be deleted.", figure.Plural(unread, "other kind")))
-	}
-	return lines
-}
-
-// Orphans says what stays when an object is deleted without what it owns. Only objects in its namespace can be found.
-func Orphans(ctx context.Context, c *cluster.Cluster, t actions.Target) []string {
-	const unread = "Dependents will be orphaned."
-	if t.Namespace == "" {
-		return []string{unread}
-	}
-	owned, err := listOwned(ctx, c, t.Namespace)
-	if err != nil {
-		return []string{unread + " Could not list them: " + cluster.Explain(err)}
-	}
-	var names []string
-	for _, o := range owned.all {
-		if slices.Contains(o.owners, types.UID(t.UID)) {
-			names = append(names, o.kind+" "+o.name)
-		}
-	}
-	lines := []string{"No dependents to orphan."}
-	if n := len(names); n > 0 {
-		const most = 8
-		if n > most {
-			names = append(names[:most], fmt.Sprintf("and %d more", n-most))
-		}
-		lines = []string{"These dependents will be orphaned: " + strings.Join(names, ", ") + "."}
-	}
-	if n := owned.unreadKinds; n > 0 {
-		lines = append(lines, fmt.Sprintf("%s could not be read; any dependents not shown will also be orphaned.", figure.Plural(n, "other kind")))
 	}
 	return lines
 }

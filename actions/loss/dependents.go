@@ -1,99 +1,209 @@
 package loss
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
+	"maps"
 	"slices"
+	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/apimachinery/pkg/util/sets"
 
-	"fathom/actions"
-	"fathom/cluster"
+	"fathom/internal/figure"
 )
 
-type ownedObject struct {
-	kind, name string
-	uid        types.UID
-	owners     []types.UID
+// This file follows attemptToDeleteItem in kubernetes pkg/controller/garbagecollector: an object is deleted once
+// none of its owners remains.
+
+// roots are the deleted objects whose dependents are wanted.
+type roots struct {
+	namespace string
+	uids      sets.Set[types.UID]
+	kind      schema.GroupKind // all objects of this kind are deleted, with their CRD
+
+	known    []listing // where to look besides dataKinds
+	allKinds bool
+	// indirect also finds the PVCs and Secrets that the roots own through an object of any other kind.
+	indirect bool
 }
 
-// ownedObjects are the objects of a namespace that have an owner.
-type ownedObjects struct {
-	all         []ownedObject
-	unreadKinds int
+func (r roots) include(ref metav1.OwnerReference) bool {
+	return r.uids.Has(ref.UID) || !r.kind.Empty() && r.kind == ownerKind(ref)
 }
 
-// listOwned reads the metadata of every kind in a namespace.
-func listOwned(ctx context.Context, c *cluster.Cluster, namespace string) (ownedObjects, error) {
-	served, err := c.Kube().Resources(ctx)
-	if err != nil {
-		return ownedObjects{}, err
+// cascade is what the garbage collector deletes after some roots.
+type cascade struct {
+	dependents      []*dependent
+	unread          unreadKinds
+	claimsUndecided bool // the PVCs, or one of their owners, could not be read
+}
+
+// findDependents lists further kinds for as long as the objects that it has found lead to them.
+func (s *Survey) findDependents(ctx context.Context, of roots) cascade {
+	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
+	defer cancel()
+
+	search := s.newSearch(of.namespace)
+	var found []*dependent
+
+	for {
+		wanted := append(search.in.listings(dataKinds...), of.known...)
+		for _, d := range found {
+			of.allKinds = of.allKinds || d.kind.isCustom()
+			if d.selector == "" { // otherwise of.known covers its dependents
+				wanted = append(wanted, search.in.listings(knownDependents[d.kind]...)...)
+			}
+		}
+
+		if of.allKinds && !s.again {
+			wanted = append(wanted, search.servedKinds(ctx)...)
+		}
+		if owners := search.unlistedOwners(of, claimKind, secretKind); of.indirect && len(owners) > 0 {
+			wanted = append(wanted, search.servedKinds(ctx, owners...)...)
+		}
+
+		if !search.read(ctx, wanted) {
+			break
+		}
+		found = search.collectedAfter(of)
 	}
 
-	var kinds []actions.Target
-	for _, r := range served.List {
-		if r.Namespaced && r.Name != "events" && r.Group != "metrics.k8s.io" {
-			kinds = append(kinds, actions.Target{Kind: r.Kind, Group: r.Group, Version: r.Version, Resource: r.Name, Namespace: namespace})
-		}
-	}
+	decisive := append(search.unlistedOwners(of, claimKind), claimKind.GroupKind())
+	undecided := slices.ContainsFunc(decisive, func(k schema.GroupKind) bool { return search.unread[k] != nil })
 
-	found := make([][]ownedObject, len(kinds))
-	errs := make([]error, len(kinds))
-	actions.AtOnce(kinds, func(i int, kind actions.Target) { found[i], errs[i] = listOwnedOfKind(ctx, c, kind) })
-
-	failures := slices.DeleteFunc(errs, func(err error) bool { return err == nil })
-	return ownedObjects{all: slices.Concat(found...), unreadKinds: len(failures)}, nil
+	return cascade{dependents: found, unread: search.unread, claimsUndecided: undecided}
 }
 
-func listOwnedOfKind(ctx context.Context, c *cluster.Cluster, kind actions.Target) ([]ownedObject, error) {
-	var owned []ownedObject
+// unlistedOwners follows the owners of some kinds upwards, and returns the kinds at which it cannot go on.
+func (s *search) unlistedOwners(of roots, kinds ...kind) []schema.GroupKind {
+	pending := filter(s.objects, func(d *dependent) bool { return slices.Contains(kinds, d.kind) && !d.isEphemeralClaim(nil) })
+	visited := sets.New(pending...)
+	unlisted := sets.New[schema.GroupKind]()
 
-	err := eachMetadata(ctx, c, kind, func(o *metav1.PartialObjectMetadata) {
-		object := ownedObject{kind: kind.Kind, name: o.Name, uid: o.UID}
-		for _, ref := range o.OwnerReferences {
-			object.owners = append(object.owners, ref.UID)
-		}
-		if len(object.owners) > 0 {
-			owned = append(owned, object)
-		}
-	})
-
-	return owned, err
-}
-
-func eachMetadata(ctx context.Context, c *cluster.Cluster, kind actions.Target, do func(*metav1.PartialObjectMetadata)) error {
-	client := c.Kube().Typed().CoreV1().RESTClient()
-
-	return cluster.Each(ctx, func(ctx context.Context, options metav1.ListOptions) (*metav1.PartialObjectMetadataList, error) {
-		raw, err := client.Get().AbsPath(kind.Path("")...).VersionedParams(&options, scheme.ParameterCodec).
-			SetHeader("Accept", "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1").Do(ctx).Raw()
-		if err != nil {
-			return nil, err
-		}
-
-		var list metav1.PartialObjectMetadataList
-		return &list, json.Unmarshal(raw, &list)
-	}, do)
-}
-
-// collectedAfter returns the objects that lose all their owners, directly or in turn, when one is deleted.
-func (o ownedObjects) collectedAfter(deleted types.UID) []ownedObject {
-	gone := map[types.UID]bool{deleted: true}
-	remains := func(owner types.UID) bool { return !gone[owner] }
-
-	var collected []ownedObject
-	for before := 0; before != len(gone); {
-		before = len(gone)
-
-		for _, object := range o.all {
-			if !gone[object.uid] && !slices.ContainsFunc(object.owners, remains) {
-				gone[object.uid] = true
-				collected = append(collected, object)
+	for ; len(pending) > 0; pending = pending[1:] {
+		for _, ref := range pending[0].owners {
+			switch owner := s.byUID[ref.UID]; {
+			case of.include(ref), visited.Has(owner):
+			case owner != nil:
+				visited.Insert(owner)
+				pending = append(pending, owner)
+			case !s.complete.Has(ownerKind(ref)):
+				unlisted.Insert(ownerKind(ref))
 			}
 		}
 	}
 
-	return collected
+	return unlisted.UnsortedList()
+}
+
+// collectedAfter returns the objects that lose their last owner, directly or in turn. The confirmation's other
+// deletions count, but an object that goes only because of them is theirs to name.
+func (s *search) collectedAfter(of roots) []*dependent {
+	gone, ours := sets.New[types.UID](), sets.New[types.UID]()
+
+	isOurs := func(ref metav1.OwnerReference) bool { return of.include(ref) || ours.Has(ref.UID) }
+	remains := func(ref metav1.OwnerReference) bool {
+		dangling := s.byUID[ref.UID] == nil && s.complete.Has(ownerKind(ref))
+		return !dangling && !of.include(ref) && !s.doomed.Has(ref.UID) && !gone.Has(ref.UID)
+	}
+
+	for settled := false; !settled; {
+		before := len(gone) + len(ours)
+
+		for _, d := range s.objects {
+			if len(d.owners) == 0 || of.uids.Has(d.uid) || slices.ContainsFunc(d.owners, remains) {
+				continue
+			}
+
+			gone.Insert(d.uid)
+			if slices.ContainsFunc(d.owners, isOurs) {
+				ours.Insert(d.uid)
+			}
+		}
+
+		settled = before == len(gone)+len(ours)
+	}
+
+	return filter(s.objects, func(d *dependent) bool { return ours.Has(d.uid) })
+}
+
+// isEphemeralClaim reports whether a PVC is that of a generic ephemeral volume, which is meant to go with its pod like
+// an emptyDir. If its pod is not among those given, the name decides.
+func (d *dependent) isEphemeralClaim(pods []*corev1.Pod) bool {
+	if d.claim == nil || !d.controlled {
+		return false
+	}
+
+	owner := metav1.GetControllerOfNoCopy(d.claim)
+	volume, named := strings.CutPrefix(d.name, owner.Name+"-")
+	if owner.Kind != podKind.Kind || !named {
+		return false
+	}
+
+	i := slices.IndexFunc(pods, func(pod *corev1.Pod) bool { return pod.UID == owner.UID })
+	return i < 0 || slices.ContainsFunc(pods[i].Spec.Volumes, func(v corev1.Volume) bool { return v.Ephemeral != nil && v.Name == volume })
+}
+
+// claims returns the PVCs of a cascade, without those of the ending pods' ephemeral volumes.
+func (c cascade) claims(ending []*corev1.Pod) []*corev1.PersistentVolumeClaim {
+	var all []*corev1.PersistentVolumeClaim
+	for _, d := range c.dependents {
+		if d.claim != nil && !d.isEphemeralClaim(ending) {
+			all = append(all, d.claim)
+		}
+	}
+
+	return all
+}
+
+// nameDependents completes a sentence with the dependents other than PVCs. Those in another namespace get its name.
+func nameDependents(sentence, namespace string, all []*dependent) Result {
+	all = filter(all, func(d *dependent) bool { return d.claim == nil })
+	if len(all) == 0 {
+		return Result{}
+	}
+
+	line := sentence + ": " + groupByKind(namespace, all) + "."
+
+	// A finalizer on a custom resource usually stands for something outside the cluster, such as a database.
+	irreplaceable := func(d *dependent) bool {
+		return slices.Contains(irreplaceableKinds, d.kind) || d.kind.isCustom() && d.hasFinalizers
+	}
+	if slices.ContainsFunc(all, irreplaceable) {
+		return lost(line)
+	}
+
+	return warning(line)
+}
+
+// groupByKind returns "Secret a, b; ConfigMap c", with the irreplaceable kinds first.
+func groupByKind(namespace string, all []*dependent) string {
+	names := map[kind][]string{}
+	for _, d := range all {
+		names[d.kind] = append(names[d.kind], nameFrom(namespace, d.namespace, d.name))
+	}
+
+	order := func(a, b kind) int {
+		return cmp.Or(slices.Index(irreplaceableKinds, b)-slices.Index(irreplaceableKinds, a), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Group, b.Group))
+	}
+
+	var groups []string
+	for _, k := range slices.SortedFunc(maps.Keys(names), order) {
+		groups = append(groups, k.Kind+" "+figure.Some(names[k], maxNamed))
+	}
+
+	return strings.Join(groups, "; ")
+}
+
+// nameFrom names an object in a confirmation that is about the namespace from.
+func nameFrom(from, namespace, name string) string {
+	if namespace == from || namespace == "" {
+		return name
+	}
+
+	return namespace + "/" + name
 }

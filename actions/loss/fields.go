@@ -41,7 +41,10 @@ func (s *Survey) checkTTL(ctx context.Context, c Change) (Result, error) {
 		line = "This TTL has already expired, so the Job will be deleted immediately, with its pods and logs."
 	}
 
-	return Result{Lost: s.WithOwner(ctx, c.Target), Warnings: []string{line}}, nil
+	result := warning(line)
+	result.add(s.describeCascade(ctx, Change{Target: c.Target, Before: c.Before}, false))
+
+	return result, nil
 }
 
 func (s *Survey) checkLoadBalancer(_ context.Context, c Change) (Result, error) {
@@ -89,7 +92,7 @@ func (s *Survey) checkSecretValues(_ context.Context, c Change) (Result, error) 
 	if keys == nil {
 		return Result{}, nil
 	}
-	return lost("The current content of " + strings.Join(keys, ", ") + " will be lost: fathom does not store secret values, so this cannot be undone."), nil
+	return lostValues("The current content of " + strings.Join(keys, ", ") + " will be lost: fathom does not store secret values, so this cannot be undone."), nil
 }
 
 // secretValues returns data and stringData in base64. secret may be nil.
@@ -116,20 +119,17 @@ func (s *Survey) checkTaints(ctx context.Context, c Change) (Result, error) {
 	if !slices.ContainsFunc(added, evicts) {
 		return Result{}, nil
 	}
-	pods, err := ReadPodsOn(ctx, s.Cluster, c.Target)
-	if err != nil {
-		return Result{}, err
+	result := s.endPodsOn(ctx, c.Target, func(pod *corev1.Pod) bool {
+		_, ends, _ := Tolerance(pod, added)
+		return ends
+	})
+	if result.ending.unread != nil {
+		return Result{}, result.ending.unread
 	}
-	var ended []*corev1.Pod
-	for i := range pods {
-		if _, ends, _ := Tolerance(&pods[i], added); ends && !IsMirror(&pods[i]) {
-			ended = append(ended, &pods[i])
-		}
+	if why, _ := OfPods(result.ending.pods); why != "" {
+		result.Lost, result.ending.localDataNamed = []string{why}, true
 	}
-	if why, _ := OfPods(ended); why != "" {
-		return lost(why), nil
-	}
-	return Result{}, nil
+	return result, nil
 }
 
 // ttlOf returns how long a Job stays after it has finished.

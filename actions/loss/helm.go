@@ -10,6 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/json"
 	"k8s.io/apimachinery/pkg/util/jsonmergepatch"
+	"k8s.io/apimachinery/pkg/util/strategicpatch"
+	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/actions"
 	"fathom/cluster"
@@ -19,18 +21,14 @@ import (
 type Helm struct {
 	Lines  []string // untrusted text
 	survey *Survey
+	claims []actions.Target
 
 	reconcilers []string
 	warnings    actions.Warnings
 }
 
 // Claims returns the volume claims that go, although they are not in the manifests.
-func (l *Helm) Claims() []actions.Target {
-	if l.survey == nil {
-		return nil
-	}
-	return l.survey.deleted
-}
+func (l *Helm) Claims() []actions.Target { return l.claims }
 
 func (l *Helm) surveyOf(c *cluster.Cluster) *Survey {
 	if l.survey == nil {
@@ -39,19 +37,27 @@ func (l *Helm) surveyOf(c *cluster.Cluster) *Survey {
 	return l.survey
 }
 
-// Delete adds what is lost with an object that Helm deletes. A Secret's values are not, if its manifest has them.
-func (l *Helm) Delete(ctx context.Context, c *cluster.Cluster, t actions.Target, live, manifest *unstructured.Unstructured) {
-	var lines []string
-	switch t.UID = string(live.GetUID()); groupResource(t) {
-	case "persistentvolumeclaims", "persistentvolumes":
-		lines = StoredData(ctx, c, t, live)
-	case "secrets":
-		result, _ := l.surveyOf(c).checkSecretValues(ctx, Change{Before: live, Recorded: manifest}) // it reads nothing
-		lines = result.Lost
-	case "namespaces", "customresourcedefinitions.apiextensions.k8s.io":
-		lines = Contents(ctx, c, t, live)
+// Delete checks the objects that Helm deletes together. Each change has the live object, and its manifest as Recorded.
+func (l *Helm) Delete(ctx context.Context, c *cluster.Cluster, deletions ...Change) {
+	survey := l.surveyOf(c)
+	for i, change := range deletions {
+		survey.Expect(i, change)
 	}
-	l.Lines = append(l.Lines, actions.Headed(t, append(lines, l.surveyOf(c).With(ctx, t, live, false)...))...)
+
+	all := make([]checkedChange, len(deletions))
+	actions.AtOnce(deletions, func(i int, change Change) {
+		change.Kept = true
+		all[i] = survey.checkAt(ctx, i, change)
+	})
+
+	for _, checked := range all {
+		l.note(checked.target, checked.Result, checked.err)
+	}
+}
+
+// NoteUnread records that an object which holds no data could not be read before its deletion.
+func (l *Helm) NoteUnread(t actions.Target, err error) {
+	l.note(t, unchecked("its pods and dependents", err), nil)
 }
 
 // NoteReconciler records the GitOps controller that an object of the release names, in its manifest or in the cluster.
@@ -80,26 +86,38 @@ func (l *Helm) Apply(ctx context.Context, c *cluster.Cluster, t actions.Target, 
 	var err error
 
 	if live != nil {
-		change.After, err = mergeThreeWay(live, cmp.Or(from, to), to)
+		change.After, err = mergeThreeWay(kindOf(t), live, cmp.Or(from, to), to)
 	}
 	if err == nil {
 		result, err = l.surveyOf(c).Check(ctx, change)
 	}
+
+	l.note(t, result, err)
+}
+
+func (l *Helm) note(t actions.Target, result Result, err error) {
 	if err != nil {
 		result.Lost = append(result.Lost, actions.DescribeUnread(err))
 	}
 
 	l.Lines = append(l.Lines, actions.Headed(t, result.Lost)...)
+	l.claims = append(l.claims, result.Claims...)
 	l.warnings.Add(t, result.Warnings)
 }
 
-// mergeThreeWay replaces lists whole, where Helm merges those of built-in kinds by key.
-func mergeThreeWay(live, from, to *unstructured.Unstructured) (*unstructured.Unstructured, error) {
+// mergeThreeWay merges the lists of built-in kinds by key, as Helm does. Otherwise a pod template would lose its
+// defaults, and always seem to change.
+func mergeThreeWay(k kind, live, from, to *unstructured.Unstructured) (*unstructured.Unstructured, error) {
 	current, errLive := json.Marshal(live.Object)
 	original, errFrom := json.Marshal(from.Object)
 	modified, errTo := json.Marshal(to.Object)
 	if err := errors.Join(errLive, errFrom, errTo); err != nil {
 		return nil, err
+	}
+
+	after := &unstructured.Unstructured{}
+	if merged, err := mergeStrategically(k, original, modified, current); err == nil {
+		return after, json.Unmarshal(merged, &after.Object)
 	}
 
 	patch, err := jsonmergepatch.CreateThreeWayJSONMergePatch(original, modified, current)
@@ -112,8 +130,27 @@ func mergeThreeWay(live, from, to *unstructured.Unstructured) (*unstructured.Uns
 		return nil, err
 	}
 
-	after := &unstructured.Unstructured{}
 	return after, json.Unmarshal(merged, &after.Object)
+}
+
+// mergeStrategically fails for a custom resource.
+func mergeStrategically(k kind, original, modified, current []byte) ([]byte, error) {
+	typed, err := scheme.Scheme.New(k.GroupVersionKind)
+	if err != nil {
+		return nil, err
+	}
+
+	keys, err := strategicpatch.NewPatchMetaFromStruct(typed)
+	if err != nil {
+		return nil, err
+	}
+
+	patch, err := strategicpatch.CreateThreeWayMergePatch(original, modified, current, keys, true)
+	if err != nil {
+		return nil, err
+	}
+
+	return strategicpatch.StrategicMergePatch(current, patch, typed)
 }
 
 // HoldsData reports whether a change of such a manifest can destroy data, so that it matters if the object is unreadable.

@@ -4,11 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
@@ -16,7 +14,6 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
-	"fathom/internal/figure"
 )
 
 // errNamespacedOwner is for a reference that the garbage collector never resolves, so that it keeps the object.
@@ -63,8 +60,8 @@ func (s *Survey) checkOwners(ctx context.Context, c Change) (Result, error) {
 		return Result{}, unread
 	}
 
-	deletion := fmt.Sprintf("%s %s will be DELETED by the garbage collector: %s.", c.Target.Kind, c.Target.Name, strings.Join(gone, ", "))
-	return lost(append([]string{deletion}, s.describeCascade(ctx, c)...)...), nil
+	cause := fmt.Sprintf("%s %s will be DELETED by the garbage collector: %s.", c.Target.Kind, c.Target.Name, strings.Join(gone, ", "))
+	return s.describeInducedDeletion(ctx, c, cause), nil
 }
 
 // whyOwnerIsGone returns "" for an owner that keeps its dependents.
@@ -106,57 +103,14 @@ func (s *Survey) checkFinalizers(ctx context.Context, c Change) (Result, error) 
 		when = "once its containers have stopped"
 	}
 
-	deletion := fmt.Sprintf("%s %s is terminating: without its last finalizer, it will be deleted %s.", c.Target.Kind, c.Target.Name, when)
-	return lost(append([]string{deletion}, s.describeCascade(ctx, c)...)...), nil
+	cause := fmt.Sprintf("%s %s is terminating: without its last finalizer, it will be deleted %s.", c.Target.Kind, c.Target.Name, when)
+	return s.describeInducedDeletion(ctx, c, cause), nil
 }
 
-// describeCascade says what goes with an object that is deleted because of a change.
-func (s *Survey) describeCascade(ctx context.Context, c Change) []string {
-	var lines []string
+// describeInducedDeletion says what goes with an object that is deleted because of a change.
+func (s *Survey) describeInducedDeletion(ctx context.Context, c Change, cause string) Result {
+	result := lost(cause)
+	result.add(s.describeCascade(ctx, Change{Target: c.Target, Before: c.After, Orphans: orphansDependents(c.After)}, true))
 
-	switch groupResource(c.Target) {
-	case "persistentvolumeclaims":
-		if claim, err := actions.Typed[corev1.PersistentVolumeClaim](c.After); err == nil {
-			claim.Namespace = c.Target.Namespace
-			lines = s.fates(ctx, []*corev1.PersistentVolumeClaim{claim})
-		}
-	case "persistentvolumes":
-		lines = StoredData(ctx, s.Cluster, c.Target, c.After)
-	case "namespaces", crds:
-		lines = Contents(ctx, s.Cluster, c.Target, c.After)
-	}
-
-	lines = append(lines, s.With(ctx, c.Target, c.After, orphansDependents(c.After))...)
-	if c.Before == nil || orphansDependents(c.After) {
-		return lines
-	}
-
-	return append(lines, s.describeDependents(ctx, c.Target)...)
-}
-
-// describeDependents names what the garbage collector deletes after an object.
-func (s *Survey) describeDependents(ctx context.Context, t actions.Target) []string {
-	if t.Namespace == "" { // finding them would take a list of everything in the cluster
-		return []string{"Any objects that it owns will also be deleted."}
-	}
-
-	owned, err := readOnce(&s.mu, s.owned, t.Namespace, func() (ownedObjects, error) { return listOwned(ctx, s.Cluster, t.Namespace) })
-
-	namesByKind := map[string][]string{}
-	for _, o := range owned.collectedAfter(types.UID(t.UID)) {
-		namesByKind[o.kind] = append(namesByKind[o.kind], o.name)
-	}
-
-	var groups, lines []string
-	for _, kind := range slices.Sorted(maps.Keys(namesByKind)) {
-		groups = append(groups, kind+" "+figure.Some(namesByKind[kind], maxNamed))
-	}
-	if len(groups) > 0 {
-		lines = append(lines, "Its dependents will also be deleted: "+strings.Join(groups, "; ")+".")
-	}
-	if err != nil || owned.unreadKinds > 0 {
-		lines = append(lines, "Some kinds could not be listed; any dependents of those kinds will also be deleted.")
-	}
-
-	return lines
+	return result
 }

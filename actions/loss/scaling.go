@@ -76,10 +76,6 @@ func (s *Survey) describeRemovedClaims(ctx context.Context, namespace string, se
 
 // checkAdoption finds orphaned pods that a new StatefulSet adopts and then removes.
 func (s *Survey) checkAdoption(ctx context.Context, c Change) (Result, error) {
-	if c.Before != nil {
-		return Result{}, nil
-	}
-
 	set, err := actions.Typed[appsv1.StatefulSet](c.After)
 	if err != nil || !deletesWhenScaled(set) {
 		return Result{}, err
@@ -89,7 +85,7 @@ func (s *Survey) checkAdoption(ctx context.Context, c Change) (Result, error) {
 	surplus := map[int]bool{}
 	var names []string
 
-	pods := actions.Target{Version: "v1", Resource: "pods", Namespace: c.Target.Namespace}
+	pods := listing{podKind, selection{namespace: c.Target.Namespace}}
 	err = eachMetadata(ctx, s.Cluster, pods, func(pod *metav1.PartialObjectMetadata) {
 		suffix, named := strings.CutPrefix(pod.Name, set.Name+"-")
 		n, err := strconv.Atoi(suffix)
@@ -184,16 +180,35 @@ func (s *Survey) checkReplicas(ctx context.Context, c Change) (Result, error) {
 		lines = append(lines, unreadAutoscalers)
 	}
 	for _, hpa := range autoscalers {
-		least := ptr.Deref(hpa.Spec.MinReplicas, 1)
-
-		effect := "will override this replica count"
-		if want == 0 && least > 0 {
-			effect = "is disabled until the workload is scaled up again"
-		}
-		lines = append(lines, fmt.Sprintf("HorizontalPodAutoscaler %s (min %d, max %d) %s.", hpa.Name, least, hpa.Spec.MaxReplicas, effect))
+		lines = append(lines, describeOverride(hpa, want))
 	}
 
-	return warning(lines...), nil
+	result := warning(lines...)
+	if countsPods && want < have && !isStatefulSet(c.Target) {
+		result.ending = s.endSurplus(ctx, c, want)
+	}
+
+	return result, nil
+}
+
+// checkOrdinals finds the pods that a StatefulSet removes. Unlike a ReplicaSet, it does not spare the ready ones.
+func (s *Survey) checkOrdinals(ctx context.Context, c Change) (Result, error) {
+	from, start := numberAt(c.Before, 0, "spec", "ordinals", "start"), numberAt(c.After, 0, "spec", "ordinals", "start")
+	to, end := from+numberAt(c.Before, 1, "spec", "replicas"), start+numberAt(c.After, 1, "spec", "replicas")
+	if start <= from && to <= end {
+		return Result{}, nil
+	}
+
+	pods, err := s.activePods(ctx, c)
+	pods = filter(pods, func(pod *corev1.Pod) bool { return ordinalOfPod(pod) < start || ordinalOfPod(pod) >= end })
+
+	// checkReplicas has the sentence for no replicas.
+	result := Result{ending: ending{pods: pods, unread: err, abrupt: end > start}}
+	if start != from && len(pods) > 0 {
+		result.add(warning("Pods outside the new ordinals will be deleted: " + figure.Some(podNames(pods), maxNamed) + "."))
+	}
+
+	return result, nil
 }
 
 // nameRemovedPods is empty unless the workload is a StatefulSet. Other controllers choose the pods only when they scale.

@@ -1,35 +1,125 @@
-// Package loss finds out what data is destroyed when an object is deleted or changed, whichever action does it: the claims
-// that controllers delete after it, the pods that a taint ends, the values of a Secret. It only reads.
-// Every creation and update passes [Survey.Check].
+// Package loss is the safety check. For any change, whichever action makes it, [Survey.Check] answers which pods end,
+// which objects go with it, and what undo cannot restore. It only reads.
 package loss
 
 import (
 	"context"
 	"errors"
-	"slices"
+	"strings"
+	"sync"
 
+	appsv1 "k8s.io/api/apps/v1"
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/ownership"
 )
 
-// Of returns [actions.Action.Loses] for a function that says what is lost with one target.
-func Of(lose func(ctx context.Context, s *Survey, t actions.Target, input string) ([]string, error)) actions.LossCheck {
-	return func(ctx context.Context, c *cluster.Cluster, input string, targets ...actions.Target) actions.Losses {
-		s := NewSurvey(c)
-		losses := make([]actions.Loss, len(targets))
-		actions.AtOnce(targets, func(i int, t actions.Target) {
-			lines, err := lose(ctx, s, t, input)
-			if losses[i].Lines = lines; !harmless(err) {
-				losses[i].Unread = err
-			}
-		})
-		return actions.Losses{Each: losses, Claims: s.deleted}
+// Survey checks the changes of one confirmation. It reads each list and each owner once, for any number of them.
+// It is safe for concurrent use.
+type Survey struct {
+	*shared
+	deleted []actions.Target // the PVCs that the change being checked deletes
+}
+
+// shared is what all checks of a survey have in common.
+type shared struct {
+	Cluster *cluster.Cluster
+	again   bool          // see [actions.LossQuery]
+	slots   chan struct{} // limits the lists of all searches
+
+	claims      memo[string, []*corev1.PersistentVolumeClaim]          // by namespace
+	autoscalers memo[string, []*autoscalingv2.HorizontalPodAutoscaler] // by namespace
+	budgets     memo[string, []*policyv1.PodDisruptionBudget]          // by namespace
+	pods        memo[selection, []*corev1.Pod]
+	replicaSets memo[selection, []*appsv1.ReplicaSet]
+	metadata    memo[listing, []dependent]
+	owners      memo[ownerKey, *unstructured.Unstructured]
+	ready       memo[ownership.Ref, int]
+
+	// [Survey.Expect] sets these before the first check.
+	mu         sync.Mutex
+	expected   []Change
+	doomed     sets.Set[types.UID]
+	doomedPods []*corev1.Pod
+}
+
+// NewSurvey returns a survey that has read nothing yet.
+func NewSurvey(c *cluster.Cluster) *Survey {
+	return &Survey{shared: &shared{Cluster: c, slots: make(chan struct{}, parallelLists), doomed: sets.New[types.UID]()}}
+}
+
+// Expect notes one of several changes that are made together, before any of them is checked. Each may be harmless
+// alone: a StatefulSet and its autoscaler, two owners of one Secret, two replicas of one Deployment.
+func (s *Survey) Expect(_ int, c Change) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	switch resource := groupResource(c.Target); {
+	case c.operation() == deletion:
+		s.doomed.Insert(c.Before.GetUID())
+		if pod, ok := podOf(c); ok {
+			s.doomedPods = append(s.doomedPods, pod)
+		}
+	case resource == statefulSets, resource == "horizontalpodautoscalers.autoscaling":
+		s.expected = append(s.expected, c)
 	}
+}
+
+// memo keeps the result of the first read of each key.
+type memo[K comparable, V any] struct {
+	mu    sync.Mutex
+	reads map[K]func() (V, error)
+}
+
+func (m *memo[K, V]) get(key K, read func() (V, error)) (V, error) {
+	m.mu.Lock()
+	if m.reads == nil {
+		m.reads = map[K]func() (V, error){}
+	}
+	if m.reads[key] == nil {
+		m.reads[key] = sync.OnceValues(read)
+	}
+	first := m.reads[key]
+	m.mu.Unlock()
+
+	return first()
+}
+
+// selection is a namespace and a label selector. Either is empty for all.
+type selection struct{ namespace, selector string }
+
+type listFunc[L runtime.Object] = func(context.Context, metav1.ListOptions) (L, error)
+
+func listSelected[T, L runtime.Object](ctx context.Context, what, selector string, list listFunc[L]) ([]T, error) {
+	return actions.ListAll[T](ctx, what, func(ctx context.Context, options metav1.ListOptions) (L, error) {
+		options.LabelSelector = selector
+		return list(ctx, options)
+	})
+}
+
+// podsIn returns a slice that must not be modified.
+func (s *Survey) podsIn(ctx context.Context, in selection) ([]*corev1.Pod, error) {
+	return s.pods.get(in, func() ([]*corev1.Pod, error) {
+		return listSelected[*corev1.Pod](ctx, "the pods", in.selector, s.Cluster.Kube().Typed().CoreV1().Pods(in.namespace).List)
+	})
+}
+
+func (s *Survey) replicaSetsIn(ctx context.Context, in selection) ([]*appsv1.ReplicaSet, error) {
+	return s.replicaSets.get(in, func() ([]*appsv1.ReplicaSet, error) {
+		client := s.Cluster.Kube().Typed().AppsV1().ReplicaSets(in.namespace)
+		return listSelected[*appsv1.ReplicaSet](ctx, "the ReplicaSets", in.selector, client.List)
+	})
 }
 
 // harmless reports whether there was no error, or one with which the action will send nothing.
@@ -39,34 +129,37 @@ func harmless(err error) bool {
 	return err == nil || conflict || refused || apierrors.IsNotFound(err)
 }
 
-// With says what data the garbage collector and the controllers delete after an object.
-func (s *Survey) With(ctx context.Context, t actions.Target, o *unstructured.Unstructured, orphans bool) (lines []string) {
-	custom := !scheme.Scheme.IsGroupRegistered(t.Group) && !slices.Contains([]string{"apiextensions.k8s.io", "apiregistration.k8s.io"}, t.Group)
+// unchecked names a check that could not be made. It is for losses so unlikely that a user without the permission
+// should not have to type the name for every routine change.
+func unchecked(what string, err error) Result {
+	return warning("Could not check " + what + " (" + briefCause(err) + ").")
+}
+
+func briefCause(err error) string {
 	switch {
-	case t.Resource == "namespaces" && t.Group == "":
-		claims, _ := s.claimsIn(ctx, t.Name) // its contents say if they could not be read
-		lines = s.fates(ctx, claims)
-	case orphans || t.Namespace == "" && !custom:
-	case isStatefulSet(t):
-		lines = s.lostWithSet(ctx, t, o)
+	case apierrors.IsForbidden(err):
+		return "forbidden"
+	case apierrors.IsNotFound(err):
+		return "not served"
+	case errors.Is(err, context.DeadlineExceeded):
+		return "timed out"
 	default:
-		claims, err := s.ownedClaims(ctx, t)
-		if lines = s.fates(ctx, claims); err != nil && custom {
-			lines = append(lines, "Could not check for owned PVCs, which would also be deleted.")
-		}
+		return strings.TrimSuffix(cluster.Explain(err), ".")
 	}
-	if custom && len(o.GetFinalizers()) > 0 {
-		lines = append(lines, "The object's controller may delete the resources it created, including external ones. This cannot be undone.")
-	}
-	return lines
 }
 
 func groupResource(t actions.Target) string {
 	return schema.GroupResource{Group: t.Group, Resource: t.Resource}.String()
 }
 
-// WithOwner names the claims that go with a pod or a job. Few own one, and not everybody who deletes them may list claims.
-func (s *Survey) WithOwner(ctx context.Context, t actions.Target) []string {
-	claims, _ := s.ownedClaims(ctx, t)
-	return s.fates(ctx, claims)
+// filter returns the matching elements in a new slice.
+func filter[T any](all []T, matches func(T) bool) []T {
+	var some []T
+	for _, element := range all {
+		if matches(element) {
+			some = append(some, element)
+		}
+	}
+
+	return some
 }

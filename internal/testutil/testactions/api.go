@@ -64,6 +64,9 @@ func (f *API) Set(path, object string) {
 	f.Objects[path] = object
 }
 
+// Forbid makes a path forbidden.
+func (f *API) Forbid(path string) { f.Set(path, "") }
+
 func (f *API) Remove(path string) {
 	f.Mu.Lock()
 	defer f.Mu.Unlock()
@@ -112,6 +115,8 @@ func (f *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		<-r.Context().Done()
 	case !found:
 		Failure(w, http.StatusNotFound, "NotFound", r.URL.Path+" not found", "")
+	case object == "":
+		Failure(w, http.StatusForbidden, "Forbidden", r.URL.Path+" is forbidden", "")
 	case s.ContentType == "application/merge-patch+json":
 		patched, err := jsonpatch.MergePatch([]byte(object), raw)
 		if err != nil {

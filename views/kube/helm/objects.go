@@ -61,25 +61,26 @@ func (c *helmChange) live(ctx context.Context, o chartObject) (*unstructured.Uns
 // remove notes that Helm deletes objects, and what is lost with them. begin begins the line that names them.
 func (c *helmChange) remove(ctx context.Context, begin string, objects []chartObject) {
 	c.name(begin, objects)
-	for _, o := range objects {
+	var deletions []loss.Change
+	for i, read := range c.readAll(ctx, objects) {
+		o := objects[i]
 		c.deleted = append(c.deleted, o.Target)
-		builtIn := scheme.Scheme.IsGroupRegistered(o.Group) // an operator may keep data for any custom resource
-		if builtIn && !slices.Contains([]string{"PersistentVolumeClaim", "PersistentVolume", "Namespace", "StatefulSet", "Job", "Secret"}, o.Kind) {
-			continue
-		}
-		if live, ok := c.withData(ctx, o); ok {
-			c.loss.Delete(ctx, c.env.Cluster, o.Target, live, o.Manifest)
+		switch {
+		case read.err == nil:
+			deletions = append(deletions, loss.Change{Target: o.Target, Before: read.live, Recorded: o.Manifest})
+		case apierrors.IsNotFound(read.err):
+		case o.mayHoldData():
+			c.noteUnread(o, read.err)
+		default:
+			c.loss.NoteUnread(o.Target, read.err)
 		}
 	}
+	c.loss.Delete(ctx, c.env.Cluster, deletions...)
 }
 
-// withData reads an object with which data can be lost. If it cannot be read, the question says so.
-func (c *helmChange) withData(ctx context.Context, o chartObject) (*unstructured.Unstructured, bool) {
-	live, err := c.live(ctx, o)
-	if err != nil && !apierrors.IsNotFound(err) {
-		c.noteUnread(o, err)
-	}
-	return live, err == nil
+func (o chartObject) mayHoldData() bool {
+	custom := !scheme.Scheme.IsGroupRegistered(o.Group) // an operator may keep data for any custom resource
+	return custom || slices.Contains([]string{"PersistentVolumeClaim", "PersistentVolume", "Namespace", "StatefulSet", "Job", "Secret"}, o.Kind)
 }
 
 func (c *helmChange) noteUnread(o chartObject, err error) {

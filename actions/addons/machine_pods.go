@@ -1,0 +1,34 @@
+package addons
+
+import (
+	"context"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"fathom/actions"
+	"fathom/actions/loss"
+	"fathom/cluster"
+)
+
+// listEndedPods implements [loss.Writes]. A VM that stops or restarts loses its launcher pod, which holds its PVCs.
+func (v verb) listEndedPods(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string, check func(int, loss.Change)) error {
+	if v.name != "stop" && v.name != "restart" {
+		return nil
+	}
+
+	launchers, err := actions.ListAll[*corev1.Pod](ctx, "the pods", func(ctx context.Context, options metav1.ListOptions) (*corev1.PodList, error) {
+		options.LabelSelector = "kubevirt.io=virt-launcher"
+		return c.Kube().Typed().CoreV1().Pods(t.Namespace).List(ctx, options)
+	})
+
+	change := loss.Change{Target: t, EndsUnread: err}
+	for _, pod := range launchers {
+		if instance := metav1.GetControllerOf(pod); instance != nil && instance.Name == t.Name {
+			change.Ends = append(change.Ends, pod)
+		}
+	}
+
+	check(0, change)
+	return nil
+}

@@ -1,0 +1,330 @@
+# A case takes the objects of a `world`, merges `with` into them, and asks the safety check about `do` (an action and its
+# input) or `edit` (a merge patch) on the `marked` objects. `says` is the whole answer for the first of them; a line with
+# "!" requires typing the name. `forbidden` are kinds that cannot be listed. The first of an object's `owners` controls it.
+worlds:
+  web:
+    Node/n1: {}
+    Deployment/web:
+      spec:
+        replicas: 2
+        selector: {matchLabels: {app: web}}
+        strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 25%, maxUnavailable: 25%}}
+        template: &v1 {spec: {containers: [{name: app, image: "web:1"}]}}
+      status: {replicas: 2, readyReplicas: 2, updatedReplicas: 2}
+    ReplicaSet/web-a: {owners: Deployment/web, spec: {template: *v1}}
+    Pod/web-a-1: &web
+      owners: ReplicaSet/web-a
+      metadata: {labels: {app: web, pod-template-hash: a}}
+      spec: {nodeName: n1}
+      status: &ready {phase: Running, conditions: [{type: Ready, status: "True"}]}
+    Pod/web-a-2: *web
+  db:
+    Node/n1: {}
+    StatefulSet/db:
+      spec: {replicas: 2, selector: {matchLabels: {app: db}}, template: *v1}
+      status: {replicas: 2, readyReplicas: 2, updatedReplicas: 2}
+    Pod/db-0: {owners: StatefulSet/db, spec: {nodeName: n1}, status: *ready}
+    Pod/db-1:
+      owners: StatefulSet/db
+      spec: &mounts {nodeName: n1, volumes: [{name: data, persistentVolumeClaim: {claimName: data-db-1}}]}
+      status: *ready
+    PersistentVolumeClaim/data-db-1: {spec: {volumeName: pv}}
+    PersistentVolume/pv: {spec: {persistentVolumeReclaimPolicy: Delete}}
+
+cases:
+  # Which pods end, and what ends with them.
+  one of two replicas:
+    world: web
+    do: objects.delete
+    marked: Pod/web-a-1
+    says: ReplicaSet web-a will create a replacement, unless it is scaled down or being deleted.
+  both replicas marked:
+    world: web
+    do: objects.delete
+    marked: Pod/web-a-1 Pod/web-a-2
+    says: |
+      ReplicaSet web-a will create a replacement, unless it is scaled down or being deleted.
+      Deployment web will have no ready replica: expect downtime.
+  drain of the last replicas:
+    world: web
+    do: nodes.drain
+    marked: Node/n1
+    says: "Deployment shop/web will have no ready replica: expect downtime."
+  drain with a replica elsewhere:
+    world: web
+    with: {Deployment/web: {status: {readyReplicas: 3}}}
+    do: nodes.drain
+    marked: Node/n1
+  pod that holds a deleted PVC:
+    world: db
+    with: &terminating {PersistentVolumeClaim/data-db-1: &deleted {metadata: {deletionTimestamp: "2000-01-01T00:00:00Z"}}}
+    do: pods.kill
+    marked: Pod/db-1
+    says: &lastHolder |
+      ! PVC data-db-1 is Terminating, and exists only as long as Pod db-1. After that:
+      ! 1 PVC will be permanently deleted with all data: data-db-1.
+      StatefulSet db will re-create the pod with the same name.
+  an unscheduled pod holds no PVC:
+    world: db
+    with: {PersistentVolumeClaim/data-db-1: *deleted, Pod/later: {spec: {volumes: [{name: d, persistentVolumeClaim: {claimName: data-db-1}}]}}}
+    do: objects.delete
+    marked: Pod/db-1
+    says: *lastHolder
+  a finished pod still holds the PVC:
+    world: db
+    with: &twoHolders {PersistentVolumeClaim/data-db-1: *deleted, Pod/dump: {spec: *mounts, status: {phase: Succeeded}}}
+    do: objects.delete
+    marked: Pod/db-1
+    says: |
+      StatefulSet db will re-create the pod with the same name.
+      PVC data-db-1 is Terminating. Another pod still holds it, but no new pod can mount it.
+  both holders marked:
+    world: db
+    with: *twoHolders
+    do: objects.delete
+    marked: Pod/db-1 Pod/dump
+    says: |
+      ! PVC data-db-1 is Terminating, and exists only as long as Pod db-1, dump. After that:
+      ! 1 PVC will be permanently deleted with all data: data-db-1.
+      StatefulSet db will re-create the pod with the same name.
+  restart over a deleted PVC:
+    world: db
+    with: *terminating
+    do: workloads.restart
+    marked: StatefulSet/db
+    says: |
+      ! PVC data-db-1 is Terminating, and exists only as long as Pod db-1. After that:
+      ! 1 PVC will be permanently deleted with all data: data-db-1.
+      2 pods will be replaced one at a time, from the highest ordinal down.
+  scale-down over a deleted PVC:
+    world: db
+    with: *terminating
+    do: workloads.scale 1
+    marked: StatefulSet/db
+    says: |
+      ! PVC data-db-1 is Terminating, and exists only as long as Pod db-1. After that:
+      ! 1 PVC will be permanently deleted with all data: data-db-1.
+      1 pod will be deleted: db-1.
+  deleting the workload over a deleted PVC:
+    world: db
+    with: *terminating
+    do: objects.delete
+    marked: StatefulSet/db
+    says: |
+      ! PVC data-db-1 is Terminating, and exists only as long as Pod db-1. After that:
+      ! 1 PVC will be permanently deleted with all data: data-db-1.
+      All its pods (2) will be deleted with it.
+  drain over a deleted PVC:
+    world: db
+    with: *terminating
+    do: nodes.drain
+    marked: Node/n1
+    says: &onNode |
+      ! PVC shop/data-db-1 is Terminating, and exists only as long as Pod db-1. After that:
+      ! 1 PVC will be permanently deleted with all data: data-db-1.
+      StatefulSet shop/db will have no ready replica: expect downtime.
+  taint over a deleted PVC:
+    world: db
+    with: *terminating
+    do: nodes.taint repair:NoExecute
+    marked: Node/n1
+    says: *onNode
+  partition spares the holder:
+    world: db
+    with: {PersistentVolumeClaim/data-db-1: *deleted, StatefulSet/db: {spec: {updateStrategy: {rollingUpdate: {partition: 2}}}}}
+    do: workloads.restart
+    marked: StatefulSet/db
+    says: No pods will be replaced.
+  lower partition:
+    world: db
+    with: {StatefulSet/db: {spec: {updateStrategy: {rollingUpdate: {partition: 2}}}, status: {updatedReplicas: 0}}}
+    edit: {spec: {updateStrategy: {rollingUpdate: {partition: 1}}}}
+    marked: StatefulSet/db
+    says: |
+      Pending changes to the pod template will roll out now.
+      Only pods with an ordinal of 1 or more (rollingUpdate.partition) will be replaced, one at a time.
+  restart with an emptyDir:
+    world: web
+    with: {Pod/web-a-1: {spec: {volumes: [{name: uploads, emptyDir: {}}]}}}
+    do: workloads.restart
+    marked: Deployment/web
+    says: |
+      2 pods will be replaced in a rolling update: maxUnavailable 25%, maxSurge 25%.
+      Local data will be lost: emptyDir uploads.
+  scale-down with ephemeral volumes:
+    world: web
+    with:
+      Pod/web-a-1: &ephemeral {spec: {volumes: [{name: tmp, ephemeral: {}}]}}
+      Pod/web-a-2: *ephemeral
+      PersistentVolumeClaim/web-a-1-tmp: {owners: Pod/web-a-1}
+    do: workloads.scale 1
+    marked: Deployment/web
+    says: |
+      1 pod will be deleted.
+      Local data will be lost: ephemeral volume tmp (1 PVC).
+  edit with Recreate:
+    world: web
+    with: {Deployment/web: {spec: {strategy: {type: Recreate, rollingUpdate: null}}}}
+    edit: &v2 {spec: {template: {spec: {containers: [{name: app, image: "web:2"}]}}}}
+    marked: Deployment/web
+    says: "2 pods will be replaced. All old pods stop before new ones start (strategy Recreate): expect downtime."
+  rolling update that may stop all:
+    world: web
+    with: {Deployment/web: {spec: {strategy: {rollingUpdate: {maxUnavailable: 100%}}}}}
+    edit: *v2
+    marked: Deployment/web
+    says: |
+      2 pods will be replaced in a rolling update: maxUnavailable 100%, maxSurge 25%.
+      Deployment web will have no ready replica: expect downtime.
+  rollback of a stuck rollout:
+    world: web
+    with:
+      Deployment/web: *v2
+      ReplicaSet/web-adopted: {owners: Deployment/web}
+      Pod/web-b-1: {owners: ReplicaSet/web-adopted}
+    do: workloads.image web:1
+    marked: Deployment/web
+    says: |
+      1 outdated pod will be deleted.
+      2 pods with this template will keep running.
+  rollback of half a StatefulSet:
+    world: db
+    with:
+      StatefulSet/db: *v2
+      ControllerRevision/db-a: {owners: StatefulSet/db, data: {spec: {template: *v1}}}
+      Pod/db-0: {metadata: {labels: {controller-revision-hash: db-a}}}
+    do: workloads.image web:1
+    marked: StatefulSet/db
+    says: |
+      1 pod will be replaced one at a time, from the highest ordinal down.
+      1 pod with this template will keep running.
+  scale to zero under KEDA:
+    world: web
+    with:
+      HorizontalPodAutoscaler/keda-hpa-web:
+        owners: ScaledObject/web
+        spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, minReplicas: 2, maxReplicas: 9}
+    do: workloads.scale 0
+    marked: Deployment/web
+    says: |
+      All its pods (2) will be deleted. The workload will be unavailable until it is scaled up again.
+      KEDA ScaledObject web will scale it up again: to minReplicaCount, or when a trigger is active. Pause it first.
+  elapsed deadline of a Job:
+    with: {Job/import: {spec: {selector: {matchLabels: {job: import}}}, status: {active: 1, startTime: "1999-01-01T00:00:00Z"}}}
+    edit: {spec: {activeDeadlineSeconds: 600}}
+    marked: Job/import
+    says: activeDeadlineSeconds has already elapsed, so the Job will fail, and 1 active pod will be deleted.
+
+  # Which objects go with it.
+  Deployment with only its own pods:
+    world: web
+    do: objects.delete
+    marked: Deployment/web
+    says: All its pods (2) will be deleted with it.
+  custom resource with a Secret:
+    with: {Database/orders: {}, Secret/backup-key: {owners: Database/orders}, Backup/nightly: {owners: Database/orders}}
+    do: objects.delete
+    marked: Database/orders
+    says: "! Its dependents will also be deleted, and undo cannot restore them: Secret backup-key; Backup nightly."
+  custom resource with a workload:
+    world: web
+    with: {Database/orders: {}, Deployment/web: {owners: Database/orders}, Pod/web-a-1: {spec: {volumes: [{name: wal, emptyDir: {}}]}}}
+    do: objects.delete
+    marked: Database/orders
+    says: |
+      Its dependents will also be deleted, and undo cannot restore them: Deployment web; Pod web-a-1, web-a-2.
+      Local data will be lost: emptyDir wal.
+  Secret behind a custom resource:
+    with: {Service/web: {}, Backup/b: {owners: Service/web}, Secret/key: {owners: Backup/b}}
+    do: objects.delete
+    marked: Service/web
+    says: "! Its dependents will also be deleted, and undo cannot restore them: Secret key; Backup b."
+  another owner remains:
+    with: &twoOwners {Database/a: {}, Database/b: {}, Secret/key: {owners: Database/a Database/b}}
+    do: objects.delete
+    marked: Database/a
+  both owners marked:
+    with: *twoOwners
+    do: objects.delete
+    marked: Database/a Database/b
+    says: &key "! Its dependents will also be deleted, and undo cannot restore them: Secret key."
+  the other owner is gone:
+    with: {Database/a: {}, Secret/key: {owners: Database/a Database/b}}
+    do: objects.delete
+    marked: Database/a
+    says: *key
+  token of a ServiceAccount:
+    with: {ServiceAccount/ci: {}, Secret/key: {metadata: {annotations: {kubernetes.io/service-account.uid: ServiceAccount/ci}}}}
+    do: objects.delete
+    marked: ServiceAccount/ci
+    says: *key
+  restart of a pod that owns a lock:
+    world: web
+    with: {ConfigMap/leader: {owners: Pod/web-a-1}}
+    do: workloads.restart
+    marked: Deployment/web
+    says: |
+      2 pods will be replaced in a rolling update: maxUnavailable 25%, maxSurge 25%.
+      Deleted with the pod that owns them, which undo cannot restore: ConfigMap leader.
+
+  # What undo cannot restore.
+  edit that drops a password:
+    with: &settings {ConfigMap/settings: {data: {DB_PASSWORD: Madeup7Value, mode: fast}}}
+    edit: {data: {DB_PASSWORD: null}}
+    marked: ConfigMap/settings
+    says: &password "! A masked value in data.DB_PASSWORD will be lost: fathom does not store it, so undo cannot restore it."
+  password of the same length:
+    with: *settings
+    edit: {data: {DB_PASSWORD: Madeup8Value}}
+    marked: ConfigMap/settings
+    says: *password
+  edit beside a password:
+    with: *settings
+    edit: {data: {mode: slow}}
+    marked: ConfigMap/settings
+  edit of a file that keeps its password:
+    with: {ConfigMap/settings: {data: {app.ini: "password=Madeup7Value\nmode=fast\n"}}}
+    edit: {data: {app.ini: "password=Madeup7Value\nmode=slow\n"}}
+    marked: ConfigMap/settings
+    says: Undo cannot restore data.app.ini unless you enter the masked values again.
+  a revision keeps the template's password:
+    world: web
+    with: {Deployment/web: {spec: {template: {spec: {containers: [{name: app, env: [{name: DB_PASSWORD, value: Madeup7Value}]}]}}}}}
+    edit: *v2
+    marked: Deployment/web
+    says: |
+      2 pods will be replaced in a rolling update: maxUnavailable 25%, maxSurge 25%.
+      Undo cannot restore spec.template.spec.containers[app].env unless you enter the masked values again.
+
+  # Checks that cannot be made.
+  kinds that cannot be searched:
+    with: {Database/orders: {}}
+    forbidden: [Backup, Secret, Job, Service]
+    do: objects.delete
+    marked: Database/orders
+    says: "Could not search for dependents: Secret, Backup, Job and 1 more (forbidden)."
+  owner of PVCs that cannot be read:
+    with: {Database/orders: {}, PersistentVolumeClaim/data: {owners: Backup/b}}
+    forbidden: [Backup]
+    do: objects.delete
+    marked: Database/orders
+    says: |
+      ! Could not check for owned PVCs, which would also be deleted.
+      Could not search for dependents: Backup (forbidden).
+  restart without the PVCs:
+    world: db
+    forbidden: [PersistentVolumeClaim]
+    do: workloads.restart
+    marked: StatefulSet/db
+    says: |
+      2 pods will be replaced one at a time, from the highest ordinal down.
+      Could not search for dependents: PersistentVolumeClaim (forbidden).
+      Could not check whether a mounted PVC is Terminating (forbidden).
+  restart without the pods:
+    world: web
+    forbidden: [Pod]
+    do: workloads.restart
+    marked: Deployment/web
+    says: |
+      2 pods will be replaced in a rolling update: maxUnavailable 25%, maxSurge 25%.
+      Could not check the pods for local data and Terminating PVCs (forbidden).

@@ -1,0 +1,167 @@
+package loss
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"fathom/actions"
+	"fathom/cluster"
+)
+
+// These functions turn what an action does into its [actions.Action.Loses].
+
+// Writes calls check, possibly concurrently, with each change that an action would make for a target. place is the
+// change's position in the confirmation.
+type Writes func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string, check func(place int, change Change)) error
+
+// OfWrites is for an action that creates or updates objects, or ends pods.
+func OfWrites(writes Writes) actions.LossCheck {
+	return func(ctx context.Context, c *cluster.Cluster, query actions.LossQuery) []actions.Loss {
+		s := NewSurvey(c)
+		s.again = query.Again
+
+		losses := make([]actions.Loss, len(query.Targets))
+		actions.AtOnce(query.Targets, func(i int, t actions.Target) {
+			if t.Several() {
+				_ = writes(ctx, c, t, query.Input, s.Expect) // the next call returns the error
+			}
+
+			var mu sync.Mutex
+			var all []checkedChange
+
+			err := writes(ctx, c, t, query.Input, func(place int, change Change) {
+				checked := s.checkAt(ctx, place, change)
+
+				mu.Lock()
+				defer mu.Unlock()
+				all = append(all, checked)
+			})
+			losses[i] = summarize(t, all, err)
+		})
+
+		return losses
+	}
+}
+
+// OfDeletions is for an action that deletes its targets. describe returns the change for an object that was just read.
+func OfDeletions(describe func(t actions.Target, live *unstructured.Unstructured, input string) Change) actions.LossCheck {
+	return func(ctx context.Context, c *cluster.Cluster, query actions.LossQuery) []actions.Loss {
+		s := NewSurvey(c)
+		s.again = query.Again
+
+		marked := map[string]int{} // by namespace
+		for _, t := range query.Targets {
+			marked[t.Namespace]++
+		}
+
+		changes := make([]Change, len(query.Targets))
+		losses := make([]actions.Loss, len(query.Targets))
+
+		actions.AtOnce(query.Targets, func(i int, t actions.Target) {
+			live, err := s.readMarked(ctx, t, marked[t.Namespace])
+			if err != nil {
+				losses[i] = summarize(t, nil, err)
+				return
+			}
+
+			changes[i] = describe(t, live, query.Input)
+			s.Expect(i, changes[i])
+		})
+
+		actions.AtOnce(changes, func(i int, change Change) {
+			if change.Before != nil {
+				losses[i] = summarize(change.Target, []checkedChange{s.checkAt(ctx, 0, change)}, nil)
+			}
+		})
+
+		return losses
+	}
+}
+
+// readMarked reads one of the marked objects of a namespace. Pods are deleted by the hundred, so many take one list.
+func (s *Survey) readMarked(ctx context.Context, t actions.Target, marked int) (*unstructured.Unstructured, error) {
+	const many = 16
+
+	if marked > many && groupResource(t) == "pods" {
+		pods, _ := s.podsIn(ctx, selection{namespace: t.Namespace}) // the pod's own read reports a failure
+
+		if i := slices.IndexFunc(pods, func(pod *corev1.Pod) bool { return string(pod.UID) == t.UID }); i >= 0 {
+			fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(pods[i])
+			live := &unstructured.Unstructured{Object: fields}
+			live.SetGroupVersionKind(podKind.GroupVersionKind)
+
+			return live, err
+		}
+	}
+
+	return actions.GetObject(ctx, s.Cluster, t, "")
+}
+
+// Of is for an action on etcd, which has no objects. lose says what is lost with one target.
+func Of(lose func(ctx context.Context, c *cluster.Cluster, t actions.Target) ([]string, error)) actions.LossCheck {
+	return func(ctx context.Context, c *cluster.Cluster, query actions.LossQuery) []actions.Loss {
+		losses := make([]actions.Loss, len(query.Targets))
+		actions.AtOnce(query.Targets, func(i int, t actions.Target) {
+			lines, err := lose(ctx, c, t)
+			losses[i] = summarize(t, nil, err)
+			losses[i].Lines = lines
+		})
+
+		return losses
+	}
+}
+
+type checkedChange struct {
+	Result
+	place  int
+	target actions.Target
+	ends   []*corev1.Pod
+	err    error
+}
+
+func (s *Survey) checkAt(ctx context.Context, place int, change Change) checkedChange {
+	result, err := s.Check(ctx, change)
+	return checkedChange{Result: result, place: place, target: change.Target, ends: change.Ends, err: err}
+}
+
+// summarize joins the results for one target. err is why its changes could not be listed.
+func summarize(t actions.Target, all []checkedChange, err error) actions.Loss {
+	slices.SortFunc(all, func(a, b checkedChange) int { return a.place - b.place })
+
+	var loss actions.Loss
+	if !harmless(err) {
+		loss.Unread = err
+	}
+
+	var warnings actions.Warnings
+	for _, change := range all {
+		loss.Claims = append(loss.Claims, change.Claims...)
+		loss.Checked = append(loss.Checked, change.target)
+		for _, pod := range change.ends {
+			loss.Checked = append(loss.Checked, podKind.target(pod.Namespace, pod.Name))
+		}
+
+		if len(change.Lost) > 0 || change.err != nil {
+			loss.AtRisk = append(loss.AtRisk, change.target)
+		}
+		if loss.Unread == nil {
+			loss.Unread = change.err
+		}
+
+		if t.Several() {
+			loss.Lines = append(loss.Lines, actions.Headed(change.target, change.Lost)...)
+			warnings.Add(change.target, change.Warnings)
+		} else {
+			loss.Lines = append(loss.Lines, change.Lost...)
+			loss.Warnings = append(loss.Warnings, change.Warnings...)
+		}
+	}
+	loss.Warnings = append(loss.Warnings, warnings.Lines()...)
+
+	return loss
+}

@@ -1,0 +1,175 @@
+package loss
+
+import (
+	"context"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"fathom/actions"
+	"fathom/internal/ownership"
+)
+
+// describeCascade answers which objects go with a deleted one. If its deletion is a surprise, every kind is searched
+// and every dependent is named.
+func (s *Survey) describeCascade(ctx context.Context, c Change, surprise bool) Result {
+	var result Result
+
+	switch groupResource(c.Target) {
+	case "namespaces":
+		claims, err := s.claimsIn(ctx, c.Target.Name)
+		result = lost(slices.Concat(s.fates(ctx, claims), s.describeContents(ctx, c.Target))...)
+		if err != nil {
+			result.add(unchecked("for PVCs", err))
+		}
+		return result
+
+	case crds:
+		result = lost(s.describeContents(ctx, c.Target)...)
+	case "persistentvolumeclaims", "persistentvolumes":
+		result = s.describeStoredData(ctx, c, surprise)
+	case "nodes":
+		result = s.endPodsOn(ctx, c.Target, func(*corev1.Pod) bool { return true })
+	}
+
+	if pod, ok := podOf(c); ok && !IsMirror(pod) {
+		result.ending = ending{pods: []*corev1.Pod{pod}, abrupt: true, searched: true}
+	}
+
+	if !c.Orphans {
+		result.add(s.describeDependents(ctx, c, surprise, result.ending.pods))
+	}
+	if kindOf(c.Target).isCustom() && len(c.Before.GetFinalizers()) > 0 {
+		result.add(lost("The object's controller may delete the resources it created, including external ones. This cannot be undone."))
+	}
+
+	return result
+}
+
+// describeStoredData is [StoredData]. A PVC that the user has not asked to delete is also subject to the user's rules.
+func (s *Survey) describeStoredData(ctx context.Context, c Change, surprise bool) Result {
+	if surprise && c.Target.Resource == claimKind.resource {
+		if claim, err := actions.Typed[corev1.PersistentVolumeClaim](c.Before); err == nil {
+			claim.Namespace = c.Target.Namespace
+			return lost(s.fates(ctx, []*corev1.PersistentVolumeClaim{claim})...)
+		}
+	}
+
+	return lost(StoredData(ctx, s.Cluster, c.Target, c.Before)...)
+}
+
+func (s *Survey) describeDependents(ctx context.Context, c Change, surprise bool, ending []*corev1.Pod) Result {
+	own := kindOf(c.Target)
+
+	var found cascade
+	if c.Target.UID != "" { // an object that is only being created has no dependents
+		found = s.findDependents(ctx, rootsOf(c, surprise))
+	}
+
+	result := s.endDependentPods(ctx, found)
+	result.ending.abrupt = own == replicaSetKind && metav1.GetControllerOf(c.Before) != nil // its Deployment remains
+
+	claims := found.claims(slices.Concat(ending, result.ending.pods))
+	if isStatefulSet(c.Target) {
+		result.add(lost(s.lostWithSet(ctx, c.Target, c.Before, claims)...))
+	} else {
+		result.add(lost(s.fates(ctx, claims)...))
+	}
+
+	if own.isCustom() && found.claimsUndecided {
+		result.add(lost("Could not check for owned PVCs, which would also be deleted."))
+	}
+
+	worthNaming := filter(found.dependents, func(d *dependent) bool {
+		counted := d.kind == podKind && own.runsPods() // by checkWorkloadDeletion
+		expected := counted || slices.Contains(bookkeepingKinds, d.kind)
+		return surprise || !expected || !d.controlled
+	})
+
+	result.add(nameDependents("Its dependents will also be deleted, and undo cannot restore them", c.Target.Namespace, worthNaming))
+	result.add(found.unread.describe())
+
+	return result
+}
+
+// rootsOf decides where to search for the dependents of a deleted object.
+func rootsOf(c Change, surprise bool) roots {
+	own, in := kindOf(c.Target), selection{namespace: c.Target.Namespace}
+	of := roots{namespace: in.namespace, uids: sets.New(types.UID(c.Target.UID))}
+
+	// Deleting a replica is routine, and its program expects to be replaced.
+	if controller := ownership.ControllerOf(c.Before); own == podKind && controller.Group == "apps" && !surprise {
+		return of
+	}
+
+	of.indirect = true
+	of.allKinds = own.isCustom() || own == crdKind || surprise && in.namespace != ""
+
+	if own == crdKind {
+		of.kind = schema.GroupKind{Group: stringAt(c.Before, "spec", "group"), Kind: stringAt(c.Before, "spec", "names", "kind")}
+	}
+	if in.namespace != "" {
+		of.known = in.listings(applicationKinds...)
+	}
+	if own == podKind { // a driver owns its executors
+		of.known = append(of.known, in.listings(podKind)...)
+	}
+
+	in.selector = selectorOf(c.Before)
+	of.known = append(of.known, in.listings(knownDependents[own]...)...)
+
+	return of
+}
+
+// endDependentPods reads the pods of a cascade whole, for their volumes.
+func (s *Survey) endDependentPods(ctx context.Context, found cascade) Result {
+	uids := sets.New[types.UID]()
+	var lists []selection
+
+	for _, d := range filter(found.dependents, func(d *dependent) bool { return d.kind == podKind }) {
+		uids.Insert(d.uid)
+		if in := (selection{d.namespace, d.selector}); !slices.Contains(lists, in) {
+			lists = append(lists, in)
+		}
+	}
+
+	var result Result
+	for _, in := range lists {
+		pods, err := s.podsIn(ctx, in)
+		pods = filter(pods, func(pod *corev1.Pod) bool { return uids.Has(pod.UID) })
+		result.ending.add(ending{pods: pods, unread: err, searched: true})
+	}
+
+	return result
+}
+
+// checkOrphans says what stays when an object is deleted without what it owns.
+func (s *Survey) checkOrphans(ctx context.Context, c Change) (Result, error) {
+	if !c.Orphans || s.again {
+		return Result{}, nil
+	}
+	if c.Target.Namespace == "" { // nothing is lost, which is not worth a list of everything in the cluster
+		return warning("Dependents will be orphaned."), nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
+	defer cancel()
+
+	search := s.newSearch(c.Target.Namespace)
+	search.read(ctx, search.servedKinds(ctx))
+
+	of := roots{uids: sets.New(c.Before.GetUID())}
+	orphans := filter(search.objects, func(d *dependent) bool { return slices.ContainsFunc(d.owners, of.include) })
+
+	result := warning("No dependents to orphan.")
+	if len(orphans) > 0 {
+		result = warning("These dependents will be orphaned: " + groupByKind(c.Target.Namespace, orphans) + ".")
+	}
+	result.add(search.unread.describe())
+
+	return result, nil
+}

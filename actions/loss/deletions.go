@@ -1,0 +1,118 @@
+package loss
+
+import (
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"fathom/actions"
+	"fathom/internal/figure"
+)
+
+// These rules are for a deletion that the user has asked for.
+
+func (s *Survey) checkCascade(ctx context.Context, c Change) (Result, error) {
+	return s.describeCascade(ctx, c, false), nil
+}
+
+// checkWorkloadDeletion counts the pods from the status, so that it needs no permission to list them.
+func (s *Survey) checkWorkloadDeletion(_ context.Context, c Change) (Result, error) {
+	running := func(count int, unit string) string {
+		if count == 0 {
+			return ""
+		}
+		return " " + figure.Plural(count, "running "+unit) + " will be terminated."
+	}
+
+	pods := numberAt(c.Before, numberAt(c.Before, 0, "status", "currentNumberScheduled"), "status", "replicas")
+
+	switch own := kindOf(c.Target); {
+	case c.Orphans:
+	case own == jobKind:
+		return warning("The Job's pods and logs will also be deleted." + running(numberAt(c.Before, 0, "status", "active"), "pod")), nil
+	case own == cronJobKind:
+		active, _, _ := unstructured.NestedSlice(c.Before.Object, "status", "active")
+		return warning("The CronJob's Jobs, pods and logs will also be deleted." + running(len(active), "Job")), nil
+	case own.runsPods() && pods > 0:
+		return warning(fmt.Sprintf("All its pods (%d) will be deleted with it.", pods)), nil
+	}
+
+	return Result{}, nil
+}
+
+func (s *Survey) checkNodeDeletion(context.Context, Change) (Result, error) {
+	return warning("The node's pods will also be deleted. The machine keeps running, and its kubelet may register the node again."), nil
+}
+
+// podOf returns the pod that a change is about, as it is before.
+func podOf(c Change) (*corev1.Pod, bool) {
+	if groupResource(c.Target) != podKind.resource {
+		return nil, false
+	}
+
+	pod, err := actions.Typed[corev1.Pod](c.Before)
+	return pod, err == nil
+}
+
+// checkRecreation says who brings a deleted object back.
+func (s *Survey) checkRecreation(_ context.Context, c Change) (Result, error) {
+	if c.Kept {
+		return Result{}, nil
+	}
+	if pod, ok := podOf(c); ok {
+		return warning(describeReplacement(pod)), nil
+	}
+	if owner := metav1.GetControllerOf(c.Before); owner != nil {
+		return warning(fmt.Sprintf("Controlled by %s %s, which may re-create it.", owner.Kind, owner.Name)), nil
+	}
+
+	return warning(WhoReverts(c.Before)...), nil
+}
+
+func describeReplacement(pod *corev1.Pod) string {
+	switch owner := metav1.GetControllerOf(pod); {
+	case IsMirror(pod):
+		return "This is a mirror pod, which the kubelet will re-create. The static pod's containers keep running."
+	case owner == nil:
+		return "The pod has no controller and will not be re-created."
+	case owner.Kind == "StatefulSet":
+		return fmt.Sprintf("StatefulSet %s will re-create the pod with the same name.", owner.Name)
+	case Finished(pod) && (owner.Kind == "Job" || owner.Kind == "ReplicaSet"):
+		return fmt.Sprintf("The pod belongs to %s %s and has finished; its logs will also be deleted.", owner.Kind, owner.Name)
+	case owner.Kind == "Job":
+		return fmt.Sprintf("Job %s will count this as a failure, and create a replacement unless it has reached its backoffLimit.", owner.Name)
+	default:
+		return fmt.Sprintf("%s %s will create a replacement, unless it is scaled down or being deleted.", owner.Kind, owner.Name)
+	}
+}
+
+// checkBudgets names the PDBs that cover a pod. Deleting ignores them; evicting does not.
+func (s *Survey) checkBudgets(ctx context.Context, c Change) (Result, error) {
+	if s.again {
+		return Result{}, nil
+	}
+
+	budgets, err := s.budgets.get(c.Target.Namespace, func() ([]*policyv1.PodDisruptionBudget, error) {
+		client := s.Cluster.Kube().Typed().PolicyV1().PodDisruptionBudgets(c.Target.Namespace)
+		return actions.ListAll[*policyv1.PodDisruptionBudget](ctx, "the PodDisruptionBudgets", client.List)
+	})
+	if err != nil {
+		return warning("Could not read PodDisruptionBudgets. Deleting a pod bypasses them."), nil
+	}
+
+	var lines []string
+	for _, budget := range budgets {
+		selector, err := metav1.LabelSelectorAsSelector(budget.Spec.Selector)
+		if err == nil && selector.Matches(labels.Set(c.Before.GetLabels())) {
+			allowed := figure.Plural(int(budget.Status.DisruptionsAllowed), "disruption")
+			lines = append(lines, fmt.Sprintf("PodDisruptionBudget %s currently allows %s. Deleting the pod bypasses the PDB.", budget.Name, allowed))
+		}
+	}
+
+	return warning(lines...), nil
+}

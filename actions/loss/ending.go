@@ -1,0 +1,233 @@
+package loss
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"fathom/actions"
+	"fathom/internal/figure"
+)
+
+// ending is the pods that a change ends. Rules only find them; [Survey.describeEnding] says what ends with them.
+type ending struct {
+	pods   []*corev1.Pod
+	spared int   // so many of them stay, but their controller chooses which
+	unread error // why there may be others
+
+	abrupt         bool // their workload remains, and does not wait for replacements
+	searched       bool // their dependents have been named
+	localDataNamed bool
+}
+
+func (e *ending) add(other ending) {
+	unread := cmp.Or(e.unread, other.unread)
+
+	switch {
+	case len(e.pods) == 0:
+		*e = other
+	case len(other.pods) > 0:
+		known := uidsOf(e.pods)
+		e.pods = slices.Concat(e.pods, filter(other.pods, func(pod *corev1.Pod) bool { return !known.Has(pod.UID) }))
+		e.spared = min(e.spared, other.spared)
+		e.abrupt = e.abrupt || other.abrupt
+		e.searched = e.searched && other.searched
+		e.localDataNamed = e.localDataNamed && other.localDataNamed
+	}
+
+	e.unread = unread
+}
+
+func (e ending) count() int { return max(len(e.pods)-e.spared, 0) }
+
+func uidsOf(pods []*corev1.Pod) sets.Set[types.UID] {
+	uids := sets.New[types.UID]()
+	for _, pod := range pods {
+		uids.Insert(pod.UID)
+	}
+
+	return uids
+}
+
+// describeEnding says what ends with some pods. from is the namespace that the confirmation is about.
+func (s *Survey) describeEnding(ctx context.Context, from string, e ending) Result {
+	var result Result
+	if e.unread != nil {
+		result = unchecked("the pods for local data and Terminating PVCs", e.unread)
+	}
+	if e.count() == 0 {
+		return result
+	}
+
+	byNamespace := map[string][]*corev1.Pod{}
+	for _, pod := range e.pods {
+		byNamespace[pod.Namespace] = append(byNamespace[pod.Namespace], pod)
+	}
+	namespaces := slices.Sorted(maps.Keys(byNamespace))
+
+	if !e.searched {
+		result.add(s.describeOwnedByPods(ctx, from, namespaces, e))
+	}
+	for _, namespace := range namespaces {
+		result.add(s.describeHeldClaims(ctx, from, byNamespace[namespace], e.count()))
+	}
+	if e.abrupt && !s.again {
+		result.add(s.describeOutages(ctx, from, e.pods))
+	}
+	if !e.localDataNamed {
+		result.add(describeLocalData(e))
+	}
+
+	return result
+}
+
+func (s *Survey) describeOwnedByPods(ctx context.Context, from string, namespaces []string, e ending) Result {
+	uids := uidsOf(e.pods)
+	each := make([]cascade, len(namespaces))
+	actions.AtOnce(namespaces, func(i int, namespace string) {
+		each[i] = s.findDependents(ctx, roots{namespace: namespace, uids: uids})
+	})
+
+	all := cascade{unread: unreadKinds{}}
+	for _, found := range each {
+		all.dependents = append(all.dependents, found.dependents...)
+		maps.Copy(all.unread, found.unread)
+	}
+
+	result := lostBecause("The pods own PVCs. If their owners end:", s.fates(ctx, filter(all.claims(e.pods), s.isUnnamed)))
+	result.add(nameDependents("Deleted with the pod that owns them, which undo cannot restore", from, all.dependents))
+	result.add(all.unread.describe())
+
+	return result
+}
+
+// isUnnamed is false for a PVC whose deletion another rule has announced.
+func (s *Survey) isUnnamed(claim *corev1.PersistentVolumeClaim) bool {
+	return !slices.ContainsFunc(s.deleted, func(t actions.Target) bool { return t.Namespace == claim.Namespace && t.Name == claim.Name })
+}
+
+// heldClaims follows podUsesPVCForDeletion in kubernetes pkg/controller/volume/pvcprotection: any scheduled pod keeps
+// a deleted PVC, even one that has finished.
+func heldClaims(pods ...*corev1.Pod) sets.Set[string] {
+	names := sets.New[string]()
+
+	for _, pod := range pods {
+		for _, volume := range pod.Spec.Volumes {
+			if volume.PersistentVolumeClaim != nil && pod.Spec.NodeName != "" {
+				names.Insert(volume.PersistentVolumeClaim.ClaimName)
+			}
+		}
+	}
+
+	return names
+}
+
+// describeHeldClaims finds the deleted PVCs that survive only through some pods of one namespace, of which count end.
+func (s *Survey) describeHeldClaims(ctx context.Context, from string, pods []*corev1.Pod, count int) Result {
+	held := heldClaims(pods...)
+	if len(held) == 0 {
+		return Result{}
+	}
+
+	namespace, ending := pods[0].Namespace, uidsOf(pods)
+	claims, err := s.claimsIn(ctx, namespace)
+	if err != nil {
+		return unchecked("whether a mounted PVC is Terminating", err)
+	}
+
+	var result Result
+	for _, claim := range claims {
+		if claim.DeletionTimestamp == nil || !held.Has(claim.Name) || !s.isUnnamed(claim) {
+			continue
+		}
+
+		neighbours, err := s.podsIn(ctx, selection{namespace: namespace})
+		if err != nil { // assume the worst: that no other pod holds it
+			neighbours = pods
+		}
+
+		holders := filter(neighbours, func(pod *corev1.Pod) bool { return heldClaims(pod).Has(claim.Name) })
+		lasting := filter(holders, func(pod *corev1.Pod) bool { return pod.DeletionTimestamp == nil && !s.doomed.Has(pod.UID) })
+		survives := len(lasting) > count || !ending.IsSuperset(uidsOf(lasting))
+
+		terminating := "PVC " + nameFrom(from, namespace, claim.Name) + " is Terminating"
+		if survives {
+			result.add(warning(terminating + ". Another pod still holds it, but no new pod can mount it."))
+			continue
+		}
+
+		cause := fmt.Sprintf("%s, and exists only as long as Pod %s. After that:", terminating, figure.Some(podNames(holders), 3))
+		result.add(lostBecause(cause, s.fates(ctx, []*corev1.PersistentVolumeClaim{claim})))
+	}
+
+	return result
+}
+
+func podNames(pods []*corev1.Pod) []string {
+	var names []string
+	for _, pod := range pods {
+		names = append(names, pod.Name)
+	}
+
+	return names
+}
+
+// describeLocalData is one line and no reason to type the name: such volumes are meant to end with their pod.
+func describeLocalData(e ending) Result {
+	emptyDirs, ephemeral := sets.New[string](), sets.New[string]()
+	claims := make([]int, len(e.pods))
+
+	for i, pod := range e.pods {
+		for _, volume := range pod.Spec.Volumes {
+			switch {
+			case volume.Ephemeral != nil:
+				ephemeral.Insert(volume.Name)
+				claims[i]++
+			case volume.EmptyDir != nil && !Finished(pod): // the kubelet has removed those of a finished pod
+				emptyDirs.Insert(volume.Name)
+			}
+		}
+	}
+
+	var parts []string
+	if len(emptyDirs) > 0 {
+		parts = append(parts, "emptyDir "+figure.Some(sets.List(emptyDirs), maxNamed))
+	}
+
+	if len(ephemeral) > 0 {
+		slices.Sort(claims)
+
+		most := 0
+		for _, n := range claims[e.spared:] {
+			most += n
+		}
+		parts = append(parts, fmt.Sprintf("ephemeral volume %s (%s)", figure.Some(sets.List(ephemeral), maxNamed), figure.Plural(most, "PVC")))
+	}
+
+	if len(parts) == 0 {
+		return Result{}
+	}
+
+	return warning("Local data will be lost: " + strings.Join(parts, "; ") + ".")
+}
+
+// endPodsOn ends some of a node's pods. Static pods keep running, whatever happens to their mirror pods.
+func (s *Survey) endPodsOn(ctx context.Context, node actions.Target, ends func(*corev1.Pod) bool) Result {
+	pods, err := ReadPodsOn(ctx, s.Cluster, node)
+	ended := ending{unread: err, abrupt: true}
+
+	for i := range pods {
+		if pod := &pods[i]; !IsMirror(pod) && ends(pod) {
+			ended.pods = append(ended.pods, pod)
+		}
+	}
+
+	return Result{ending: ended}
+}

@@ -1,0 +1,119 @@
+package loss
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"fathom/internal/diff/edits"
+	"fathom/internal/figure"
+	"fathom/internal/manifests"
+	"fathom/internal/mask"
+)
+
+// An undo record has no secrets. These rules say what it therefore cannot restore.
+
+// checkUnkept is for a deletion.
+func (s *Survey) checkUnkept(ctx context.Context, c Change) (Result, error) {
+	resource := groupResource(c.Target)
+	line := "Undo cannot restore these secret values, which fathom does not store: " + strings.Join(c.Unkept, ", ") + "."
+
+	switch {
+	case c.Recorded != nil && resource == secretKind.resource:
+		return s.checkSecretValues(ctx, c)
+	case len(c.Unkept) == 0:
+		return Result{}, nil
+	case resource == secretKind.resource, metav1.GetControllerOf(c.Before) == nil:
+		return lost(line), nil
+	case resource == podKind.resource: // its replacement gets them from the template
+		return Result{}, nil
+	default:
+		return warning(line), nil
+	}
+}
+
+// checkMaskedValues is for an update of an object other than a Secret.
+func (s *Survey) checkMaskedValues(_ context.Context, c Change) (Result, error) {
+	if groupResource(c.Target) == secretKind.resource || c.Scales {
+		return Result{}, nil
+	}
+
+	before, secrets := fingerprintSecrets(c.Before)
+	if len(secrets) == 0 {
+		return Result{}, nil
+	}
+
+	_, remaining := fingerprintSecrets(c.After)
+	_, recorded := fingerprintSecrets(c.Recorded)
+	dropped := secrets.Difference(remaining).Difference(recorded)
+
+	var gone, elsewhere []string
+	for _, edit := range edits.Between(writtenFields(c.Before).Object, writtenFields(c.After).Object) {
+		switch inField := fingerprints.FindAllString(fmt.Sprint(edits.At(before.Object, edit.Path)), -1); {
+		case dropped.HasAny(inField...) && !staysInRevision(c, edit):
+			gone = append(gone, edit.Field())
+		case secrets.HasAny(inField...):
+			elsewhere = append(elsewhere, edit.Field())
+		}
+	}
+
+	var result Result
+	if len(gone) > 0 {
+		result = lostValues("A masked value in " + figure.Some(gone, maxNamed) + " will be lost: fathom does not store it, so undo cannot restore it.")
+	}
+	if len(elsewhere) > 0 && c.Recorded == nil {
+		result.add(warning("Undo cannot restore " + figure.Some(elsewhere, maxNamed) + " unless you enter the masked values again."))
+	}
+
+	return result, nil
+}
+
+// staysInRevision reports whether a rollback can restore a field.
+func staysInRevision(c Change, edit edits.Edit) bool {
+	hasRevisions := slices.Contains([]kind{deploymentKind, statefulSetKind, daemonSetKind}, kindOf(c.Target))
+	keepsRevisions := numberAt(c.After, 10, "spec", "revisionHistoryLimit") > 0
+
+	return hasRevisions && keepsRevisions && strings.HasPrefix(edit.Field(), "spec.template.")
+}
+
+var fingerprints = regexp.MustCompile(`\b[0-9a-f]{16}\b`)
+
+// fingerprintSecrets returns a copy in which each secret's mask has a fingerprint, and these fingerprints. o may be nil.
+func fingerprintSecrets(o *unstructured.Unstructured) (*unstructured.Unstructured, sets.Set[string]) {
+	found := sets.New[string]()
+	if o == nil {
+		return nil, found
+	}
+
+	masked := writtenFields(o)
+	mask.Object(masked.Object, mask.Options{Tag: func(secret string) string {
+		sum := sha256.Sum256([]byte(secret))
+		fingerprint := hex.EncodeToString(sum[:8])
+		if secret != "" {
+			found.Insert(fingerprint)
+		}
+
+		return fingerprint
+	}})
+
+	return masked, found
+}
+
+// writtenFields returns a copy without what the server generates, and without kubectl's copy of the object.
+func writtenFields(o *unstructured.Unstructured) *unstructured.Unstructured {
+	o = o.DeepCopy()
+	manifests.StripMeta(o)
+	delete(o.Object, "status")
+	unstructured.RemoveNestedField(o.Object, "metadata", "annotations", corev1.LastAppliedConfigAnnotation)
+
+	return o
+}
