@@ -39,6 +39,7 @@ func TestControlPlane(t *testing.T) {
 		"Losses": testLosses, "LossAfterConfirmation": testLossAfterConfirmation, "RandomReverts": testRandomReverts,
 		"RestoreOfPrunedField": testRestoreOfPrunedField, "LossesOfOneFile": testLossesOfOneFile,
 	})
+	s.sideBySide(t, parts{"RandomRemovals": testRandomRemovals, "RoutineChanges": testRoutineChanges})
 	t.Run("Members", func(t *testing.T) { testMembersBelowKubernetes(t, s) }) // requests time out while the leader changes
 }
 

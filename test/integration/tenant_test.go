@@ -45,7 +45,7 @@ func (n *tenant) parse(text string) *unstructured.Unstructured {
 func (n *tenant) target(o *unstructured.Unstructured) actions.Target {
 	of, _ := meta.UnsafeGuessKindToResource(o.GroupVersionKind())
 	target := actions.Target{Kind: o.GetKind(), Group: of.Group, Version: of.Version, Resource: of.Resource, Name: o.GetName(), UID: string(o.GetUID())}
-	if target.Kind != "PersistentVolume" && target.Kind != "CustomResourceDefinition" {
+	if target.Kind != "Node" && target.Kind != "PersistentVolume" && target.Kind != "CustomResourceDefinition" {
 		target.Namespace = n.namespace
 	}
 
@@ -112,7 +112,7 @@ func (n *tenant) settle() inventory {
 
 	await(n.t, "the controllers to finish", func() error {
 		previous := last
-		last = n.list()
+		last = n.list("v1 ConfigMap", "apps/v1 StatefulSet", "apps/v1 ControllerRevision", "v1 Pod", "v1 PersistentVolumeClaim")
 
 		// The kinds are listed one after the other, so only two equal readings show one state.
 		if !maps.EqualFunc(previous, last, func(a, b *unstructured.Unstructured) bool { return a.GetUID() == b.GetUID() }) {
@@ -124,10 +124,10 @@ func (n *tenant) settle() inventory {
 	return last
 }
 
-func (n *tenant) list() inventory {
+func (n *tenant) list(kinds ...string) inventory {
 	all := inventory{}
 
-	for _, kind := range []string{"v1 ConfigMap", "apps/v1 StatefulSet", "apps/v1 ControllerRevision", "v1 Pod", "v1 PersistentVolumeClaim"} {
+	for _, kind := range kinds {
 		apiVersion, kind, _ := strings.Cut(kind, " ")
 		list, err := n.api(n.parse("{apiVersion: "+apiVersion+", kind: "+kind+"}")).List(n.t.Context(), metav1.ListOptions{})
 		must(n.t, err)
