@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -22,7 +23,7 @@ func runSelf(t *testing.T, env []string, args ...string) (stdout, stderr string,
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), self, args...)
+	cmd := exec.CommandContext(t.Context(), cmp.Or(*otherBuild, self), args...)
 	cmd.Env = selfEnv(env...)
 	var out, errs bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errs
@@ -71,7 +72,7 @@ func runOn(t *testing.T, out *os.File, env []string, args ...string) int {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), self, args...)
+	cmd := exec.CommandContext(t.Context(), cmp.Or(*otherBuild, self), args...)
 	cmd.Env, cmd.Stdout = selfEnv(env...), out
 	if err := cmd.Run(); cmd.ProcessState == nil {
 		t.Fatal(err)

@@ -29,6 +29,8 @@ import (
 
 var release = flag.Bool("release", false, "add what fathom offers now to the released lists in testdata")
 
+var otherBuild = flag.String("binary", "", "absolute path of a release's fathom, to run the commands of TestReleased with")
+
 const releasedFile = "testdata/released.txt"
 
 // TestReleasedInterface holds what people and their scripts rely on. Additions pass it, removals fail.
@@ -77,6 +79,7 @@ func (o offered) addHeader(view string, format views.Format, titles []string) {
 }
 
 // extendsHeader reports whether a released line is a table header whose columns are all still printed, in that order.
+// None may be added before NAME, since configured columns would then precede it.
 func (o offered) extendsHeader(released string) bool {
 	if !strings.HasPrefix(released, "header ") {
 		return false
@@ -88,7 +91,10 @@ func (o offered) extendsHeader(released string) bool {
 
 	for line := range o {
 		if current, ok := strings.CutPrefix(line, table+": "); ok {
-			return slices.Equal(slices.DeleteFunc(strings.Split(current, columnSeparator), isAdded), want)
+			titles := strings.Split(current, columnSeparator)
+			movesName := slices.Contains(want, "NAME") && slices.Index(titles, "NAME") != slices.Index(want, "NAME")
+
+			return !movesName && slices.Equal(slices.DeleteFunc(titles, isAdded), want)
 		}
 	}
 	return false

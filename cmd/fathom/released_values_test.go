@@ -88,6 +88,9 @@ func (o offered) addEnumerations(t *testing.T) {
 		{"timeline type", "analysis/timeline", `^(Creation|Update|Deletion|Rollout|Scaling|Restart|PodChurn|NodeStatus|Helm|Election|Action|Gap)$`},
 		{"timeline source", "analysis/timeline", `^From[A-Z]`},
 		{"fleet state", "views/fleet", `^(Connecting|Login|Live|Stale|Forbidden|Unreachable|NotServed)$`},
+		{"capacity status", "analysis/capacity", `^(Schedulable|NotReady|Cordoned|MaxPods|Tainted)$`},
+		{"lose outcome", "analysis/schedule", `^(Pending|Lost|Waits|Unknown|Moves)$`},
+		{"rightsize advice", "analysis/rightsize", `^(Lower|Raise|Adjust|Keep|Skip)$`},
 		{"snapshot verdict", "backup", `^(Passed|Failed|Unknown|Refused|Whole|Unverified|Damaged)$`},
 	} {
 		for _, literal := range findStringLiterals(t, list.dir, regexp.MustCompile(list.identifiers)) {
