@@ -15,17 +15,20 @@ type Own struct {
 }
 
 // With returns the map with the user's keys added to the bindings whose names they give. stacks are as for [New].
+// One key for two actions is a notice and no error, because any release may bring the two into one view.
 func (m *Map) With(own []Own, stacks [][]Scope) (*Map, error) {
-	with := &Map{bindings: m.Bindings(), byKey: m.byKey, own: map[Scope]map[string]int{}}
+	with := &Map{bindings: m.Bindings(), byKey: m.byKey, own: map[Scope]map[string]int{}, borrowed: map[Scope]map[string]int{}}
 	for _, o := range own {
 		if err := with.add(o, stacks); err != nil {
 			return nil, fmt.Errorf("%s: %w", o.At, err)
 		}
 	}
+
+	with.noteSharedKeys(own, stacks)
 	return with, nil
 }
 
-// Notices says which default keys the user's have replaced.
+// Notices says which default keys the user's have replaced, and which of the user's have two meanings in a view.
 func (m *Map) Notices() []string { return m.notices }
 
 // Notice says that a key is the user's, such as "hotkey for :pods", and no longer that of some bindings.
@@ -54,10 +57,9 @@ func (m *Map) Keeps(b Binding, key string, override bool) bool {
 	if override {
 		return wayOut(b, key)
 	}
-	_, own := m.own[b.Scope][key]
 	_, keys, _ := strings.Cut(established, "\n"+string(b.Scope)+"\t")
 	keys, _, _ = strings.Cut(keys, "\n")
-	return own || slices.Contains(strings.Fields(keys), key)
+	return m.isOwn(b.Scope, key) || slices.Contains(strings.Fields(keys), key)
 }
 
 // Bound returns the bindings that have a key in any view.
@@ -85,7 +87,7 @@ func (m *Map) Free(key string) error {
 		return fmt.Errorf("%q is not a valid key; examples: x, X, ctrl+x, f5", key)
 	}
 	for _, b := range m.Bound(key) {
-		if _, own := m.own[b.Scope][key]; own || wayOut(b, key) {
+		if m.isOwn(b.Scope, key) || wayOut(b, key) {
 			return fmt.Errorf("%s is already bound to %s (%s)", key, b.Intent, b.Help)
 		}
 	}
@@ -114,8 +116,11 @@ func (m *Map) add(o Own, stacks [][]Scope) error {
 			if other.Intent == o.Name || !slices.Contains(other.Keys, o.Key) || !slices.ContainsFunc(stacks, together) {
 				continue
 			}
-			if _, own := m.own[other.Scope][o.Key]; own || wayOut(*other, o.Key) {
+			if wayOut(*other, o.Key) {
 				return fmt.Errorf("%s cannot be bound to %s (%s): already bound to %s (%s)", o.Key, o.Name, b.Help, other.Intent, other.Help)
+			}
+			if m.isOwn(other.Scope, o.Key) {
+				continue
 			}
 			if lost = append(lost, *other); b.Scope == other.Scope || b.Scope == Global { // it works nowhere now
 				other.Keys = slices.DeleteFunc(slices.Clone(other.Keys), func(k string) bool { return k == o.Key })
@@ -124,15 +129,57 @@ func (m *Map) add(o Own, stacks [][]Scope) error {
 		if !slices.Contains(b.Keys, o.Key) {
 			b.Keys = append(slices.Clip(b.Keys), o.Key)
 		}
-		if m.own[b.Scope] == nil {
-			m.own[b.Scope] = map[string]int{}
-		}
-		m.own[b.Scope][o.Key] = i
+		m.claim(i, o.Key)
 	}
 	if len(lost) > 0 {
 		m.notices = append(m.notices, Notice(o.Key, "key for "+string(o.Name), lost))
 	}
 	return nil
+}
+
+func (m *Map) isOwn(scope Scope, key string) bool {
+	_, own := m.own[scope][key]
+	_, borrowed := m.borrowed[scope][key]
+
+	return own || borrowed
+}
+
+// claim gives a user's key to a binding, unless an earlier one of the same scope and rank has it.
+func (m *Map) claim(binding int, key string) {
+	b, claims := m.bindings[binding], m.own
+	if m.isBorrowed(b) {
+		claims = m.borrowed
+	}
+
+	if claims[b.Scope] == nil {
+		claims[b.Scope] = map[string]int{}
+	}
+	if _, taken := claims[b.Scope][key]; !taken {
+		claims[b.Scope][key] = binding
+	}
+}
+
+// isBorrowed reports whether a binding offers another view's action, as history does with timeline.revert. An action
+// is named after its first view, so a key that it shares elsewhere had the other meaning there first.
+func (m *Map) isBorrowed(b Binding) bool {
+	view, _, _ := strings.Cut(string(b.Intent), ".")
+	isInOwnView := func(other Binding) bool { return other.Intent == b.Intent && other.Scope == Scope(view) }
+
+	return !isInOwnView(b) && slices.ContainsFunc(m.bindings, isInOwnView)
+}
+
+// noteSharedKeys says which action runs where a user's key has two.
+func (m *Map) noteSharedKeys(own []Own, stacks [][]Scope) {
+	for _, o := range own {
+		for _, stack := range stacks {
+			isOffered := func(b Binding) bool { return b.Intent == o.Name && !fixed(b.Scope) && slices.Contains(stack, b.Scope) }
+
+			if winner, _ := m.Lookup(stack, o.Key); winner.Intent != o.Name && slices.ContainsFunc(m.bindings, isOffered) {
+				m.notices = append(m.notices, fmt.Sprintf("%s is your key for both %s and %s; where both apply, it runs %[2]s", o.Key, winner.Intent, o.Name))
+				break
+			}
+		}
+	}
 }
 
 // near offers the name that somebody may have meant: it ends alike, and its scope begins alike.

@@ -234,6 +234,9 @@ func titles(cols []list.Column) (titles []string) {
 	return append(titles, "LABELS")
 }
 
+// reservedThemes cannot be redefined. The list must not grow: a custom theme wins over a built-in one that came later.
+var reservedThemes = []string{"default", "deep", "deep-light"}
+
 // ownThemes reads the skins of k9s, and the themes in the file, which take precedence.
 func (c *config) ownThemes() error {
 	c.readK9s()
@@ -245,7 +248,7 @@ func (c *config) ownThemes() error {
 		}
 	}
 	for _, e := range c.Themes {
-		if slices.Contains(theme.Names(), e.Name) || e.Name == "" || strings.Contains(e.Name, " ") {
+		if slices.Contains(reservedThemes, e.Name) || e.Name == "" || strings.Contains(e.Name, " ") {
 			return c.errorf(e.Line, "%q is not a valid custom theme name: it must not be empty, contain spaces or match a built-in theme", e.Name)
 		}
 		colors, err := colorsOf(e.Value)

@@ -97,7 +97,6 @@ func TestMistakesInTheConfiguration(t *testing.T) {
 		"aliases:\n  pp: [pods]":                    ":2: pp: expected a single value",
 		"flags: &a {<<: *a}":                        ":1: YAML anchor &a contains itself",
 		"keys:\n  pods.logs: esc":                   ":2: esc cannot be bound to pods.logs (logs): already bound to global.back",
-		"keys:\n  pods.logs: Q\n  object.yaml: Q":   ":3: Q cannot be bound to object.yaml (YAML): already bound to pods.logs (logs)",
 		"keys:\n  pod.logs: I":                      `:2: unknown key binding "pod.logs" (did you mean pods.logs?)`,
 		"keys:\n  dialog.answer: \"y\"":             `:2: unknown key binding "dialog.answer"`,
 		"keys:\n  pods.logs: escape":                `:2: "escape" is not a valid key`,

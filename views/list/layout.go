@@ -52,10 +52,7 @@ func layColumns(declared []Column, v settings.View) []Column {
 		for i := range rest {
 			rest[i].Wide = rest[i].Wide || !identifies(rest[i])
 		}
-		first := slices.IndexFunc(rest, func(c Column) bool { return !identifies(c) })
-		if first < 0 {
-			first = len(rest)
-		}
+		first := endOfIdentity(rest)
 		rest = slices.Concat(rest[:first], chosen, rest[first:]) // a list always says which objects these are
 	}
 	for _, t := range v.Thresholds {
@@ -91,6 +88,20 @@ func Missing(cols []Column, v settings.View) (titles []settings.Text) {
 }
 
 func identifies(c Column) bool { return c.Key == "namespace" || c.Key == "name" }
+
+// endOfIdentity returns the position after the NAMESPACE and NAME that begin a list. Columns that are only on screen do
+// not count, so that adding one never reorders what print writes.
+func endOfIdentity(cols []Column) (end int) {
+	for i, c := range cols {
+		if identifies(c) {
+			end = i + 1
+		} else if !c.onScreen {
+			break
+		}
+	}
+
+	return end
+}
 
 // bare is a title without what people write in different ways: SERVICE-ACCOUNT and "Service Account".
 func bare(title string) string {

@@ -1,0 +1,67 @@
+package main
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"fathom/cmd/fathom/app"
+	"fathom/keymap"
+)
+
+// In 0.3.0, history had no timeline.revert.
+func TestSharedKeyKeepsItsMeaningInEachView(t *testing.T) {
+	for _, keys := range []string{"timeline.revert: U, history.unfold: U", "history.unfold: U, timeline.revert: U"} {
+		f, err := startWith(t, "keys: {"+keys+"}")
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		for view, want := range map[keymap.Scope]keymap.Intent{"timeline": "timeline.revert", "history": "history.unfold"} {
+			if b, _ := f.config.keyMap.Lookup([]keymap.Scope{view}, "U"); b.Intent != want {
+				t.Errorf("%s: U in %s runs %s", keys, view, b.Intent)
+			}
+		}
+
+		const notice = "U is your key for both history.unfold and timeline.revert; where both apply, it runs history.unfold"
+		if got := f.config.keyMap.Notices(); !slices.Contains(got, notice) {
+			t.Errorf("%s: %q", keys, got)
+		}
+	}
+}
+
+func TestAnyActionsMayShareAKey(t *testing.T) {
+	f, err := startWith(t, "keys: {object.yaml: Q, pods.logs: Q}")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	const notice = "Q is your key for both pods.logs and object.yaml; where both apply, it runs pods.logs"
+	if got := f.config.keyMap.Notices(); !slices.Contains(got, notice) {
+		t.Errorf("%q", got)
+	}
+
+	var all []keymap.Own
+	for _, name := range f.config.keyMap.Names() {
+		all = append(all, keymap.Own{Name: keymap.Intent(name), Key: "f9"})
+	}
+	if _, err := app.Keys(all...); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestConfiguredColumnsKeepTheirReleasedOrder(t *testing.T) {
+	for columns, want := range map[string]string{
+		"KIND, CAUSE, WHY": "NAMESPACE,NAME,KIND,CAUSE,WHY,",
+		"KIND, WHY":        "KIND,WHY,CAUSE,NAMESPACE,NAME,",
+	} {
+		file := filepath.Join(t.TempDir(), "config.yaml")
+		writeTestFile(t, file, "views: {faults: {columns: ["+columns+"]}}")
+
+		out := runOffline(t, t.TempDir(), 0, "print", "faults", "-A", "-o=csv", "--source", releasedDump, "--config", file)
+		if !strings.HasPrefix(out, want) {
+			t.Errorf("%s: %.80s", columns, out)
+		}
+	}
+}
