@@ -39,6 +39,10 @@ func webhook(count int, seconds float64) string {
 	return timed("apiserver_admission_webhook_admission_duration_seconds", `name="policy",type="admit"`, count, seconds)
 }
 
+func refused(metric string, code, count int) string {
+	return fmt.Sprintf(`apiserver_request_%s{code="%d",component="apiserver",resource="pods",verb="GET"} %d`, metric, code, count)
+}
+
 const rejections = `apiserver_flowcontrol_rejected_requests_total{priority_level="low"} 40`
 
 func TestBottleneck(t *testing.T) {
@@ -56,6 +60,16 @@ func TestBottleneck(t *testing.T) {
 		},
 		"one slow call does not explain the rejections": {
 			[]string{requests("LIST", "pods", 100, 50), webhook(1, 2), rejections}, "Priority level low is starved: 40 requests rejected.",
+		},
+		"an aggregated API is down": {
+			[]string{`apiserver_request_terminations_total{code="503",component="aggregator",group="example.com",resource="gauges",verb="LIST"} 21`},
+			"list gauges.example.com is failing: 21 requests with HTTP 5xx.",
+		},
+		"a 429 is in both metrics": {
+			[]string{refused("terminations_total", 429, 9), refused("total", 429, 9)}, "get pods is throttled: 9 requests with HTTP 429.",
+		},
+		"some handlers report their timeout": {
+			[]string{refused("terminations_total", 504, 9), refused("total", 504, 2)}, "get pods is failing: 9 requests with HTTP 5xx.",
 		},
 		"etcd before 1.34": {
 			[]string{timed("etcd_request_duration_seconds", `type="pods"`, 4, 1)}, "etcd is slow: 250ms on average, with the most time on pods.",
@@ -111,5 +125,35 @@ func TestRealMetrics(t *testing.T) {
 	seats, _ := s.Rows[apimetrics.Key{Table: apimetrics.Priorities, Name: "catch-all"}].Gauge(apimetrics.Limit)
 	if objects != 11 || seats != 30 || s.DatabaseSize != 1265664 || s.Started.IsZero() {
 		t.Errorf("%d ConfigMaps, %d seats, %d bytes, started %v", objects, seats, s.DatabaseSize, s.Started)
+	}
+}
+
+func TestNoBottleneckIsOnlySaidOfWhatWasMeasured(t *testing.T) {
+	const none = "No bottleneck in 30 completed requests to this server."
+	others := timed("etcd_request_duration_seconds", `type="pods"`, 4, 0.01) + `
+apiserver_flowcontrol_dispatched_requests_total{priority_level="low"} 30`
+
+	for want, c := range map[string]struct {
+		series []string
+		waited time.Duration
+	}{
+		none: {series: []string{requests("GET", "pods", 30, 0.1), others}},
+		none + " Not measured: etcd, priority levels.": {series: []string{requests("GET", "pods", 30, 0.1)}},
+		"Too few requests to judge: 2 measured, 30 needed.": {
+			series: []string{requests("GET", "pods", 2, 0.1), requests("GET", "", 99, 0.1), others},
+		},
+		"/metrics took 24s to respond, and its figures do not show why. Check etcd.": {
+			series: []string{requests("GET", "pods", 30, 0.1), others}, waited: 24 * time.Second,
+		},
+	} {
+		var monitor apimetrics.Monitor
+		monitor.Add(sample(t, 1, 100))
+
+		next := sample(t, 1, 100, c.series...)
+		next.At, next.Waited = next.At.Add(30*time.Second), c.waited
+
+		if got, isClear := DescribeMeasured(monitor.Add(next)); got != want || isClear != (want == none) {
+			t.Errorf("got %q (clear: %t), want %q", got, isClear, want)
+		}
 	}
 }

@@ -81,9 +81,18 @@ func (all *Clients) Add(e *auditlog.Event) {
 		c.Throttled++
 	case e.Code >= http.StatusInternalServerError:
 		c.Failed++
-	case e.Code == http.StatusOK && e.Verb == "list" && e.Object.Name == "" && cmp.Or(e.Parameter("limit"), "0") == "0":
+	case e.Code == http.StatusOK && e.Verb == "list" && e.Object.Name == "" && !isPaged(e):
 		c.Unpaged++
 	}
+}
+
+// isPaged follows computeListLimit of the watch cache, which ignores the limit with resourceVersion=0. Events have no
+// such cache, and a continued list has already had a page.
+func isPaged(list *auditlog.Event) bool {
+	hasLimit := cmp.Or(list.Parameter("limit"), "0") != "0"
+	isLimitIgnored := list.Parameter("resourceVersion") == "0" && list.Parameter("continue") == "" && list.Object.Resource != "events"
+
+	return hasLimit && !isLimitIgnored
 }
 
 const longestText = 256

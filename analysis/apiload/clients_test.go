@@ -61,3 +61,22 @@ func TestGroupsAreBounded(t *testing.T) {
 		t.Errorf("%d groups with %d requests; the first is %s", len(sorted), requests, sorted[0].User)
 	}
 }
+
+func TestTheWatchCacheIgnoresTheLimit(t *testing.T) {
+	for request, want := range map[string]int64{
+		"pods?limit=500&resourceVersion=0":   1,
+		"pods?limit=500&resourceVersion=17":  0,
+		"events?limit=500&resourceVersion=0": 0,
+	} {
+		resource, query, _ := strings.Cut(request, "?")
+		file := testaudit.File(t, testaudit.Request{Verb: "list", Name: "-", Resource: resource, Query: query}.Line())
+
+		var clients Clients
+		if _, err := (auditlog.Log{Files: []string{file}}).Read(t.Context(), auditlog.Options{}, clients.Add); err != nil {
+			t.Fatal(err)
+		}
+		if got := clients.Sorted()[0].Unpaged; got != want {
+			t.Errorf("%s: %d unpaged, want %d", request, got, want)
+		}
+	}
+}

@@ -73,6 +73,9 @@ func newPrint(f *flags) *cobra.Command {
 				line: strings.Join(args, " "), filter: expr, since: since, subresource: subresource,
 				format: views.Format(out), columns: columns,
 			}
+			if strings.HasPrefix(args[0], apiserver.Name) && !cmd.Flags().Changed("timeout") {
+				timeout = apiserver.PrintTimeout
+			}
 			if readsHistory := f.source.at != "" || since != ""; (f.source.fromFile() || readsHistory) && !cmd.Flags().Changed("timeout") {
 				what.afterOpening = fileTimeout
 				timeout = openTimeout

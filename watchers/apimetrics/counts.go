@@ -18,6 +18,7 @@ const (
 	Seconds          // spent; in a priority level, waited
 	Timed            // the requests that Seconds has
 	Bytes            // of responses
+	timeouts         // that the server has answered with 504; Errors includes them
 	counterCount
 )
 

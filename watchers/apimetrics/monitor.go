@@ -71,6 +71,7 @@ func (m *Monitor) Read(ctx context.Context, api Streamer) (*Load, error) {
 		return m.latest, nil
 	}
 
+	asked := time.Now()
 	body, err := api.Stream(guard.ByLine(ctx), "/metrics", "text/plain")
 	if err != nil {
 		return nil, err
@@ -82,6 +83,7 @@ func (m *Monitor) Read(ctx context.Context, api Streamer) (*Load, error) {
 		return nil, err
 	}
 
+	sample.Waited = sample.At.Sub(asked)
 	m.latest = m.Add(sample)
 	return m.latest, nil
 }

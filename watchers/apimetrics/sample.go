@@ -41,8 +41,9 @@ type Key struct {
 // Sample is one response. It is immutable.
 type Sample struct {
 	At           time.Time
-	Started      time.Time // identifies the server process; zero if the response does not say
-	DatabaseSize int64     // 0 if unknown
+	Waited       time.Duration // for the response to begin
+	Started      time.Time     // identifies the server process; zero if the response does not say
+	DatabaseSize int64         // 0 if unknown
 	Rows         map[Key]*Counts
 	Counted      map[Table]bool // some row of the table has a Total
 }
@@ -119,8 +120,9 @@ var objectCount = metric{Etcd, func(c *Counts, _ labels, value float64) { c.gaug
 
 var metrics = func() map[string]metric {
 	all := map[string]metric{
-		"apiserver_request_total":      {Requests, addRequests},
-		"apiserver_response_sizes_sum": counter(Requests, Bytes),
+		"apiserver_request_total":              {Requests, addRequests},
+		"apiserver_request_terminations_total": {Requests, addTerminations},
+		"apiserver_response_sizes_sum":         counter(Requests, Bytes),
 
 		"apiserver_flowcontrol_dispatched_requests_total": counter(Priorities, Total),
 		"apiserver_flowcontrol_rejected_requests_total":   counter(Priorities, Rejected),
@@ -170,6 +172,23 @@ func addRequests(c *Counts, l labels, value float64) {
 		c.Counters[Rejected] += value
 	} else if strings.HasPrefix(code, "5") {
 		c.Counters[Errors] += value
+	}
+}
+
+// addTerminations adds what apiserver_request_total lacks. It has the 429s, but no request for an aggregated API.
+func addTerminations(c *Counts, l labels, value float64) {
+	if l.get("component") == "aggregator" {
+		addRequests(c, l, value)
+	} else if l.get("code") == "504" {
+		c.Counters[timeouts] += value
+	}
+}
+
+// includeTimeouts counts none twice: a handler that has timed out may still report its own error, or never return.
+func (c *Counts) includeTimeouts() {
+	if c.Counters[timeouts] > c.Counters[Errors] {
+		c.Counters[Errors] = c.Counters[timeouts]
+		c.Counters[Total] = max(c.Counters[Total], c.Counters[Errors])
 	}
 }
 
@@ -223,6 +242,10 @@ func Parse(r io.Reader, at time.Time) (*Sample, error) {
 	}
 	if !sample.Counted[Requests] {
 		return nil, ErrNoMetrics
+	}
+
+	for _, row := range sample.Rows {
+		row.includeTimeouts()
 	}
 	return sample, nil
 }

@@ -34,7 +34,7 @@ func TestProofLoad(t *testing.T) {
 		must(t, err)
 	}
 
-	t.Run("Idle", func(t *testing.T) { w.mustLead(t, "requests", "No bottleneck") })
+	t.Run("Healthy", func(t *testing.T) { w.checkHealthy(t, client) })
 	t.Run("ListLoop", func(t *testing.T) { w.checkListLoop(t, client) })
 	t.Run("SlowWebhook", func(t *testing.T) { w.checkSlowWebhook(t, client) })
 	t.Run("StarvedLevel", func(t *testing.T) { w.checkStarvedLevel(t, client) })
@@ -79,6 +79,18 @@ func (w world) mustLead(t *testing.T, section, headline string, name ...string) 
 	if !strings.HasPrefix(lines[0], headline) || !strings.Contains(lines[3], strings.Join(name, "")) {
 		t.Errorf("want %q first, and %q in the first row", headline, name)
 	}
+}
+
+// checkHealthy sends cheap requests, because an idle server has too few for a verdict.
+func (w world) checkHealthy(t *testing.T, client user) {
+	stop := repeat(4, 50*time.Millisecond, func(ctx context.Context) {
+		if _, err := client.CoreV1().ConfigMaps("default").Get(ctx, "filler-0", metav1.GetOptions{}); err != nil {
+			t.Error(err)
+		}
+	})
+	defer stop()
+
+	w.mustLead(t, "requests", "No bottleneck")
 }
 
 func (w world) checkListLoop(t *testing.T, client user) {

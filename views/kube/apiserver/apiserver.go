@@ -108,6 +108,8 @@ type page struct {
 type board struct {
 	rows *feed.StaticSource
 	page atomic.Pointer[page]
+	// measured is the last response that had metrics. It outlives a closed pane, as its rows do.
+	measured atomic.Pointer[measurement]
 }
 
 // sectionPane shows one section at a time.
@@ -236,7 +238,7 @@ func (p *sectionPane) showNext() tea.Cmd {
 
 func (p *sectionPane) showBottleneck() tea.Cmd {
 	if p.Idle("apiserver.bottleneck") {
-		return views.Toast("the metrics show no bottleneck", false)
+		return views.Toast("no bottleneck has been identified", false)
 	}
 
 	p.Table.MoveTo(idOf(p.shown.bottleneck))

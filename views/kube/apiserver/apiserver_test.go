@@ -9,11 +9,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"fathom/internal/run"
 	"fathom/internal/testutil/testapi"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/watchers/apimetrics"
+	"fathom/watchers/feed"
 )
 
 // openWithSlowWebhook counts the reads of /metrics.
@@ -85,5 +87,48 @@ func TestPollingEndsWithThePane(t *testing.T) {
 		if whileOpen < 2 || reads.Load() != whileOpen {
 			t.Errorf("%d reads while open, and %d a minute after closing", whileOpen, reads.Load())
 		}
+	})
+}
+
+func TestOldFiguresAreStale(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var requests, delay atomic.Int64
+		server := testapi.Start(t, func(w http.ResponseWriter, r *http.Request) bool {
+			if r.URL.Path != "/metrics" {
+				return false
+			}
+
+			run.Sleep(r.Context(), time.Duration(delay.Load()), nil)
+			fmt.Fprintf(w, "process_start_time_seconds 1\napiserver_request_total%[1]s %[2]d\napiserver_request_duration_seconds_count%[1]s %[2]d\n",
+				`{verb="GET",resource="pods"}`, requests.Add(100))
+			return true
+		})
+		p := testenv.Open(t, testenv.OfServer(t, server, true), pane.Ref{View: Name}, open).(*sectionPane)
+
+		after := func(d time.Duration, phase feed.Phase, headline string) {
+			t.Helper()
+			<-time.After(d)
+			synctest.Wait()
+
+			if p.Sync(); p.State().Phase != phase || !strings.HasPrefix(p.shown.headline, headline) || p.Shown.Len() != 1 {
+				t.Errorf("want %v and %q, got %v:\n%s", phase, headline, p.State().Phase, testviews.Frame(p, 120, 12))
+			}
+		}
+
+		after(3*time.Second, feed.Live, "No bottleneck")
+
+		delay.Store(int64(24 * time.Second))
+		after(10*time.Second, feed.Stale, "The current load is unknown")
+		after(20*time.Second, feed.Live, "/metrics took 24s")
+		after(longestLive, feed.Stale, "The current load is unknown")
+
+		delay.Store(0)
+		after(time.Minute, feed.Live, "No bottleneck")
+
+		p.Close()
+		<-time.After(longestLive)
+		delay.Store(int64(time.Second))
+		p.Open()
+		after(500*time.Millisecond, feed.Stale, "The current load is unknown")
 	})
 }

@@ -1,85 +1,20 @@
 package apiserver
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"math"
 	"strings"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-
 	"fathom/analysis/apiload"
-	"fathom/cluster"
 	"fathom/internal/figure"
-	"fathom/internal/run"
 	"fathom/internal/safe"
 	"fathom/theme"
 	"fathom/ui/chart"
 	"fathom/ui/draw"
-	"fathom/views"
 	"fathom/watchers/apimetrics"
 	"fathom/watchers/feed"
 )
-
-const (
-	// readTimeout is long, because the view is for a server that is slow.
-	readTimeout = 30 * time.Second
-	// quickReads is how often two responses of one server are tried for, before print gives up on a recent period.
-	quickReads = 4
-)
-
-func (b *board) pollMetrics(ctx context.Context, env *views.Env, table apimetrics.Table) {
-	var readAt time.Time
-
-	for reads, pause := 1, time.Duration(0); run.Sleep(ctx, pause, nil); reads++ {
-		began := time.Now()
-		reading, cancel := context.WithTimeout(ctx, readTimeout)
-		load, err := env.APILoad.Read(reading, env.Cluster.APIServer())
-		cancel()
-
-		pause = min(max(apimetrics.Interval, 5*time.Since(began)), time.Minute) // a slow server is asked less often
-
-		switch {
-		case ctx.Err() != nil:
-		case err != nil:
-			err = explain(err)
-			b.rows.Mark(views.ReadState(readAt, err))
-			b.page.Store(failedPage(readAt, err))
-		default:
-			next := pageOf(load, table)
-			if next.printable = !load.SinceStart || load.Started.IsZero() || reads >= quickReads; !next.printable {
-				pause = apimetrics.FirstInterval
-			}
-
-			readAt = load.At
-			b.rows.Set(views.ReadState(readAt, nil), rowsOf(load, table, next.bottleneck)...)
-			b.page.Store(next)
-		}
-	}
-}
-
-func failedPage(readAt time.Time, err error) *page {
-	if readAt.IsZero() { // the empty list says it
-		return &page{err: err}
-	}
-
-	return &page{err: err, headline: err.Error(), style: theme.Bad, facts: "The rows are from " + figure.Clock(readAt) + "."}
-}
-
-func explain(err error) error {
-	switch {
-	case apierrors.IsForbidden(err):
-		return errors.New("forbidden: needs get on the nonResourceURL /metrics, as in the ClusterRole system:monitoring")
-	case apierrors.IsNotFound(err):
-		return errors.New("this server does not serve /metrics; the provider or a proxy may hide it")
-	case errors.Is(err, apimetrics.ErrNoMetrics):
-		return err
-	default:
-		return errors.New("cannot read /metrics: " + cluster.Explain(err))
-	}
-}
 
 type metricRow struct {
 	apimetrics.Key
@@ -108,13 +43,11 @@ func pageOf(load *apimetrics.Load, table apimetrics.Table) *page {
 	found := apiload.FindBottleneck(load)
 	p := &page{headline: found.Why, style: theme.Warn | theme.Bold, bottleneck: found.Key, facts: describeLoad(load)}
 
-	switch {
-	case load.Started.IsZero():
-		p.headline, p.style = "Rates are unknown: /metrics does not identify the server process.", theme.Default
-	case load.SinceStart:
-		p.headline, p.style = "These are averages since the server's start; current rates need a second response.", theme.Default
-	case found.Why == "":
-		p.headline, p.style = "No bottleneck in this server's metrics.", theme.Good|theme.Bold
+	if found.Why == "" {
+		text, isClear := apiload.DescribeMeasured(load)
+		if p.headline, p.style = text, theme.Default; isClear {
+			p.style = theme.Good | theme.Bold
+		}
 	}
 
 	for _, line := range tables[table].graphs {
