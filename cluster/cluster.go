@@ -46,8 +46,8 @@ type Options struct {
 	// Prometheus is the address from --prometheus, for the first context. PrometheusOf, which may be nil, has the configured ones.
 	Prometheus   string
 	PrometheusOf func(Identity) PrometheusTarget
-	// AuditLog is the path from --audit-log, for the first context.
-	AuditLog string
+	// AuditLogs are the paths from --audit-log, for the first context.
+	AuditLogs []string
 	// Dial replaces the network for requests. Only tests set it.
 	Dial dialFunc
 }

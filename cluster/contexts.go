@@ -55,7 +55,7 @@ func (o Options) WithContext(name string) Options {
 	if current == name {
 		return o
 	}
-	o.Prometheus, o.AuditLog = "", ""
+	o.Prometheus, o.AuditLogs = "", nil
 	if !o.Etcd.Disabled {
 		o.Etcd.Disabled, o.Etcd.Why = true, "the configured etcd belongs to context "+current
 	}

@@ -7,13 +7,9 @@ import (
 	"fathom/watchers/auditlog"
 )
 
-// NamedAuditLog returns the value of --audit-log, which applies to the first context.
-func (e *Env) NamedAuditLog() string {
-	if e.Cluster == nil {
-		return ""
-	}
-
-	return e.Cluster.Options().AuditLog
+// HasNamedAuditLog reports whether --audit-log was given, which applies to the first context.
+func (e *Env) HasNamedAuditLog() bool {
+	return e.Cluster != nil && len(e.Cluster.Options().AuditLogs) > 0
 }
 
 // LacksAuditLog says why there is no audit log to look for, or returns nil.
@@ -21,7 +17,7 @@ func (e *Env) LacksAuditLog() error {
 	present := e.Present()
 
 	switch {
-	case e.NamedAuditLog() != "":
+	case e.HasNamedAuditLog():
 		return nil
 	case !present.OfHost || e != present && e.Past() == nil: // a file may be of another cluster
 		return errors.New("this requires the API server's audit log: pass --audit-log FILE, or run fathom on a control-plane node")
@@ -37,8 +33,8 @@ func (e *Env) AuditLog() (auditlog.Log, error) {
 	if err := e.LacksAuditLog(); err != nil {
 		return auditlog.Log{}, err
 	}
-	if path := e.NamedAuditLog(); path != "" {
-		return auditlog.Named(path)
+	if e.HasNamedAuditLog() {
+		return auditlog.Named(e.Cluster.Options().AuditLogs...)
 	}
 
 	return e.Present().Host.AuditLog()

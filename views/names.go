@@ -28,7 +28,7 @@ func (c *Catalog) own(word string) string {
 	switch {
 	case c.env.Hub == nil, v != nil && c.env.OnlyEtcd():
 		return word
-	case word == "apiserver" && c.env.NamedAuditLog() != "": // Calico and OpenShift have a CRD of that name
+	case word == "apiserver" && c.env.HasNamedAuditLog(): // Calico and OpenShift have a CRD of that name
 		return word
 	case v != nil && slices.Contains(v.Taken, word):
 		return ""

@@ -84,7 +84,7 @@ func dashboard(ctx context.Context, f *flags) error {
 
 // preflight checks that the cluster can be shown. A file needs no cluster.
 func (f *flags) preflight(ctx context.Context, c *cluster.Cluster) error {
-	if f.source.fromFile() || f.auditLog != "" {
+	if f.source.fromFile() || f.auditLog.isSet() {
 		return nil
 	}
 
@@ -133,7 +133,7 @@ func (f *flags) opening() (from opening, err error) {
 	if f.wantsDemo && len(from.commands) == 0 {
 		from.commands = []string{views.OwnCommand("dashboard")}
 	}
-	if f.auditLog != "" && len(from.commands) == 0 && !f.source.fromFile() {
+	if f.auditLog.isSet() && len(from.commands) == 0 && !f.source.fromFile() {
 		from.commands = []string{views.OwnCommand("apiserver")}
 	}
 	if len(from.commands) == 1 && !strings.Contains(from.commands[0], " | ") {

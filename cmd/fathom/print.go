@@ -28,6 +28,8 @@ import (
 	"fathom/watchers/stored"
 )
 
+var errNoView = usageError{errors.New("print requires a view, for example fathom print pods")}
+
 func newPrint(f *flags) *cobra.Command {
 	var out, expr, selector, subresource, since string
 	var columns []string
@@ -54,12 +56,16 @@ func newPrint(f *flags) *cobra.Command {
   fathom print keys /registry/pods`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return usageError{errors.New("print requires a view, for example fathom print pods")}
+				return errNoView
 			}
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			args = f.auditLog.takeExpanded(args)
+
 			switch {
+			case len(args) == 0:
+				return errNoView
 			case selector != "" && expr != "":
 				return usageError{errors.New("--selector and --filter cannot be used together")}
 			case selector != "":

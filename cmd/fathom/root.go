@@ -54,7 +54,7 @@ type flags struct {
 	wantsDemo  bool
 	demo       *demo.Demo // nil unless one was started
 	prometheus string
-	auditLog   string
+	auditLog   auditLogFlag
 	requestLog string
 	requests   *journal.RequestLog // nil without a requestLog
 	stateDir   string              // folder for fathom's own files, or "" if there is none; set by options
@@ -89,6 +89,7 @@ namespace, sort order, columns and command history are saved per context.`,
 		SilenceUsage:  true,
 		Version:       version,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			args = f.auditLog.takeExpanded(args)
 			if err := checkNotFile(args); err != nil {
 				return err
 			}
@@ -188,8 +189,8 @@ func (f *flags) options() cluster.Options {
 	}
 	cluster.SilenceKlog(f.log)
 	o := cluster.Options{Flags: f.kube, ReadOnly: f.readOnly, Etcd: f.etcd, Log: f.log, Logins: &f.logins}
-	o.KubeOptional = f.filesOnly || f.source.fromFile() || f.auditLog != ""
-	o.AuditLog = f.auditLog
+	o.KubeOptional = f.filesOnly || f.source.fromFile() || f.auditLog.isSet()
+	o.AuditLogs = f.auditLog.paths
 	o.Prometheus, o.PrometheusOf = f.prometheus, f.config.prometheusOf()
 	if f.wantsDemo {
 		o.Demo = true
@@ -232,7 +233,7 @@ func (f *flags) openContext(name string) (*cluster.Cluster, error) {
 		}
 
 		o = o.WithContext(name)
-		o.Flags.Namespace, o.Prometheus, o.AuditLog = f.kube.Namespace, f.prometheus, f.auditLog
+		o.Flags.Namespace, o.Prometheus, o.AuditLogs = f.kube.Namespace, f.prometheus, f.auditLog.paths
 	}
 
 	if !o.KubeOptional {

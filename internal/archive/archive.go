@@ -10,7 +10,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path"
 	"slices"
+	"strings"
 
 	"fathom/internal/figure"
 )
@@ -46,6 +48,16 @@ type File struct {
 	*bufio.Reader
 	Layers []Layer // outermost first
 	Packed Format  // set if the file is itself an archive, which was not opened
+}
+
+// Name returns the file's path through all layers, or "" if it is in no tar or zip. It is untrusted.
+func (f File) Name() string {
+	name := ""
+	for _, layer := range f.Layers {
+		name = path.Join(name, strings.ReplaceAll(layer.Entry, `\`, "/")) // as Compress-Archive writes them
+	}
+
+	return name
 }
 
 // Walker reads one archive at a time.

@@ -78,6 +78,24 @@ func parseIn(text string, now time.Time, local *time.Location) (time.Time, error
 	return resolveWallClock(wall, location)
 }
 
+// TimeOfDayIn returns the last occurrence of a time without a date, such as 14:05, in a period. If the period has
+// none, it is the nearest one outside. ok is false for a duration, or a time with a date.
+func TimeOfDayIn(text string, from, to time.Time) (at time.Time, ok bool, err error) {
+	match := clockPattern.FindStringSubmatch(strings.TrimSpace(text))
+	if match == nil || match[1]+match[4] != "" {
+		return at, false, nil
+	}
+
+	if at, err = Parse(text, to); err != nil {
+		return at, false, err
+	}
+	if next := at.AddDate(0, 0, 1); next.Sub(to) < from.Sub(at) {
+		return next, true, nil
+	}
+
+	return at, true, nil
+}
+
 func syntaxError(text string) error {
 	return fmt.Errorf("%q is %w: use 14:05, 20m or 2006-01-02T14:05", text, ErrSyntax)
 }

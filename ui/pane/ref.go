@@ -25,8 +25,9 @@ type Ref struct {
 	Command   string // what the user typed to open the view, if its name alone would not open the same
 	Session   uint64 // ID of the [Session] that the view shows; 0 if it has none, or begins one
 
-	Since  time.Time  // where a timeline begins, if a flag and not Command says so
-	Source SourceName // the pane's own source; zero if it follows the screen's
+	Since     time.Time  // where a timeline begins, if a flag and not Command says so
+	SinceText string     // Since as typed, for a file whose own time is not known before it is read
+	Source    SourceName // the pane's own source; zero if it follows the screen's
 }
 
 // Object identifies one object of the cluster: by name for reading it, and by UID where it must not be confused with

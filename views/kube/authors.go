@@ -38,7 +38,7 @@ type authorsRead struct {
 
 // NewAuthors returns the authors of one pane.
 func NewAuthors(env *views.Env) *Authors {
-	a := &Authors{env: env, wanted: env.NamedAuditLog() != "", shown: &authorsRead{}}
+	a := &Authors{env: env, wanted: env.HasNamedAuditLog(), shown: &authorsRead{}}
 	a.asked.Store(a.wanted)
 	a.latest.Store(a.shown)
 
@@ -122,7 +122,7 @@ func (a *Authors) Close() {
 // Print prints the rows once they have their users.
 func (a *Authors) Print(rows *list.Pane, wide bool) (views.Printed, bool, error) {
 	isPending := a.wanted || a.stop != nil
-	if isPending && rows.State().Phase == feed.Live || a.shown.err != nil && a.env.NamedAuditLog() != "" {
+	if isPending && rows.State().Phase == feed.Live || a.shown.err != nil && a.env.HasNamedAuditLog() {
 		return views.Printed{}, false, a.shown.err
 	}
 

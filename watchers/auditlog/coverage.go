@@ -139,6 +139,9 @@ func (c *Coverage) hasFiles(from, to time.Time) bool {
 	return isWhole
 }
 
+// EndsBeforeSince reports whether all events are older than the period that was asked for.
+func (c *Coverage) EndsBeforeSince() bool { return !c.To.IsZero() && c.To.Before(c.Since) }
+
 // Describe says which period and server the log covers, and what was skipped. It is untrusted.
 func (c *Coverage) Describe() string {
 	text := "Audit log of "
@@ -159,6 +162,9 @@ func (c *Coverage) Describe() string {
 	}
 
 	text += ", " + figure.Clock(c.From) + " to " + figure.Clock(c.To) + ", " + figure.Plural(len(c.spans), "file") + "."
+	if c.EndsBeforeSince() {
+		text += " It has no events since " + figure.Clock(c.Since) + "; use an earlier --since."
+	}
 	if c.Torn+c.Overlong > 0 {
 		text += " Skipped " + figure.Count(c.Torn) + " torn and " + figure.Plural(c.Overlong, "overlong line") + "."
 	}

@@ -21,16 +21,47 @@ type Log struct {
 // mostFiles is what fits into the usual limit on open files.
 const mostFiles = 900
 
-// Named returns the log in a file, or in all files below a directory.
-func Named(path string) (Log, error) {
+// Named returns the log in some files, in all files below directories, and in those that match patterns.
+func Named(paths ...string) (Log, error) {
+	var log Log
+
+	for _, path := range expand(paths) {
+		files, err := filesAt(path)
+		if err != nil {
+			return Log{}, err
+		}
+
+		isKnown := func(file string) bool { return slices.Contains(log.Files, file) }
+		if log.Files = append(log.Files, slices.DeleteFunc(files, isKnown)...); len(log.Files) > mostFiles {
+			return Log{}, fmt.Errorf("more than %d files; name fewer, or pack them into a tar file", mostFiles)
+		}
+	}
+
+	return log, nil
+}
+
+// expand replaces the patterns that the shell has left alone, as in --audit-log=audit-*.log or under sudo.
+func expand(paths []string) (expanded []string) {
+	for _, path := range paths {
+		matches, _ := filepath.Glob(path) // a malformed pattern is a name
+		if _, err := os.Stat(path); err == nil || matches == nil {
+			matches = []string{path}
+		}
+		expanded = append(expanded, matches...)
+	}
+
+	return expanded
+}
+
+func filesAt(path string) ([]string, error) {
 	info, err := os.Stat(path)
 	switch {
 	case err != nil:
-		return Log{}, explain(err)
+		return nil, explain(err)
 	case info.Mode().IsRegular():
-		return Log{Files: []string{path}}, nil
+		return []string{path}, nil
 	case !info.IsDir():
-		return Log{}, fmt.Errorf("%s is not a regular file; save the audit log to a file first", path)
+		return nil, fmt.Errorf("%s is not a regular file; save the audit log to a file first", path)
 	}
 
 	var files []string
@@ -47,7 +78,7 @@ func Named(path string) (Log, error) {
 	if err == nil && len(files) == 0 {
 		err = fmt.Errorf("%s has no files; name the directory of the API server's --audit-log-path", path)
 	}
-	return Log{Files: files}, explain(err)
+	return files, explain(err)
 }
 
 // Rotated returns a log file with those that the API server or logrotate has rotated it to.
@@ -115,7 +146,17 @@ var otherFormats = []struct {
 	{regexp.MustCompile(`(?m)^[^{\n]+\{"kind":"Event"`), "has a prefix before each event; remove it: sed 's/^[^{]*//'"},
 }
 
+var (
+	policyKind = regexp.MustCompile(`(?m)^\x{feff}?kind: *["']?Policy\b|\A\s*\{[^{]*"kind": *"Policy"`)
+	// errPolicy is no problem beside a log: the two often share a directory.
+	errPolicy = errors.New("is an audit policy; the log is at the API server's --audit-log-path")
+)
+
 func whyNoEvents(name string, head []byte) error {
+	if policyKind.Match(head) {
+		return fmt.Errorf("%s %w", name, errPolicy)
+	}
+
 	for _, format := range otherFormats {
 		if format.sign.Match(head) {
 			return errors.New(name + " " + format.is)

@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"fathom/internal/archive"
@@ -38,6 +39,7 @@ type reader struct {
 	batches  [batchesAhead]batch
 	visit    func(*Event)
 	coverage Coverage
+	policy   error // names a policy among the files
 	lines    *bufio.Reader
 
 	read, size int64
@@ -76,8 +78,8 @@ func (l Log) Read(ctx context.Context, options Options, visit func(*Event)) (*Co
 		}
 	}
 
-	if len(r.coverage.spans) == 0 && len(r.coverage.Problems) > 0 {
-		return nil, r.coverage.Problems[0]
+	if why := cmp.Or(cmp.Or(r.coverage.Problems...), r.policy); why != nil && len(r.coverage.spans) == 0 {
+		return nil, why
 	}
 
 	r.coverage.finish(began)
@@ -85,7 +87,9 @@ func (l Log) Read(ctx context.Context, options Options, visit func(*Event)) (*Co
 }
 
 func (r *reader) note(problem error) {
-	if problem != nil {
+	if errors.Is(problem, errPolicy) {
+		r.policy = problem
+	} else if problem != nil {
 		r.coverage.Problems = append(r.coverage.Problems, problem)
 	}
 }
@@ -183,6 +187,14 @@ func (r *reader) nextRecord() (record []byte, err error) {
 }
 
 func (r *reader) readFile(ctx context.Context, name string, file archive.File) error {
+	entry := file.Name()
+	if strings.HasPrefix(filepath.Base(entry), "._") { // macOS keeps a file's attributes in such an entry
+		return nil
+	}
+	if entry != "" {
+		name = entry + " in " + name
+	}
+
 	r.lines.Reset(file)
 	head, _ := r.lines.Peek(64 << 10)
 	head = slices.Clone(head)

@@ -1,6 +1,7 @@
 package auditlog
 
 import (
+	"archive/tar"
 	"bytes"
 	"compress/gzip"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"fathom/internal/testutil/testaudit"
 )
@@ -157,5 +159,27 @@ func TestBatchesKeepEveryLine(t *testing.T) {
 
 	if got := summary(t, text.String(), bob); got != fmt.Sprint(append(want, "bob"), " torn 0 overlong 0 problems 0") {
 		t.Errorf("%.200s", got)
+	}
+}
+
+func TestOtherFilesInAnArchive(t *testing.T) {
+	const policy = "# who did what\napiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{level: Metadata}]\n"
+
+	var packed bytes.Buffer
+	archive := tar.NewWriter(&packed)
+	err := archive.AddFS(fstest.MapFS{
+		"a/audit.log": {Data: []byte(ada)}, "a/._audit.log": {Data: []byte("\x00\x05\x16\x07")},
+		"a/policy.yaml": {Data: []byte(policy)}, "a/readme.txt": {Data: []byte("from cp-1")},
+	})
+	if err != nil || archive.Close() != nil {
+		t.Fatal(err)
+	}
+
+	covered, err := Log{Files: []string{testaudit.File(t, packed.String())}}.Read(t.Context(), Options{}, func(*Event) {})
+	if err != nil || !strings.Contains(covered.Describe(), "Problems in 1 file: a/readme.txt in audit.log is not") {
+		t.Errorf("%+v, %v", covered, err)
+	}
+	if got := summary(t, policy); !strings.Contains(got, "is an audit policy") {
+		t.Errorf("a policy alone: %s", got)
 	}
 }

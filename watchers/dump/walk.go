@@ -126,7 +126,7 @@ func (l *loader) walkArchive(ctx context.Context, input io.ReaderAt, size int64,
 			return ErrSnapshot
 		}
 
-		name := entryName(entry.Layers)
+		name := entry.Name()
 		if err := l.countFile(name); err != nil {
 			return err
 		}
@@ -138,15 +138,6 @@ func (l *loader) walkArchive(ctx context.Context, input io.ReaderAt, size int64,
 		return errors.New("the archive is truncated: copy it again")
 	}
 	return err
-}
-
-func entryName(layers []archive.Layer) string {
-	name := ""
-	for _, layer := range layers {
-		name = path.Join(name, strings.ReplaceAll(layer.Entry, `\`, "/")) // as Compress-Archive writes them
-	}
-
-	return name
 }
 
 func (l *loader) countFile(name string) error {

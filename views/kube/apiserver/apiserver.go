@@ -80,6 +80,7 @@ func SetSince(ref *pane.Ref, text string, now time.Time) (err error) {
 		return fmt.Errorf("--since: %w", err)
 	}
 
+	ref.SinceText = text
 	return nil
 }
 
@@ -129,7 +130,7 @@ func lacks(env *views.Env, section string) error {
 }
 
 func open(env *views.Env, ref pane.Ref) (pane.Pane, error) {
-	if ref.Mode == "" && env.NamedAuditLog() != "" {
+	if ref.Mode == "" && env.HasNamedAuditLog() {
 		ref.Mode = clients
 	}
 	ref.Mode = cmp.Or(ref.Mode, sections[0])
@@ -176,7 +177,7 @@ func (p *sectionPane) Open() {
 		if ref.Mode != clients {
 			board.pollMetrics(ctx, env, apimetrics.Table(ref.Mode))
 		} else if last := board.page.Load(); last == nil || !last.printable {
-			board.readClients(ctx, env, ref.Since)
+			board.readClients(ctx, env, ref)
 		}
 	})
 }

@@ -9,7 +9,9 @@ import (
 
 	"fathom/analysis/apiload"
 	"fathom/internal/figure"
+	"fathom/internal/moment"
 	"fathom/theme"
+	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/kube"
 	"fathom/views/list"
@@ -30,7 +32,7 @@ func (r *clientRow) ID() string           { return r.id }
 func (r *clientRow) GetNamespace() string { return "" }
 func (r *clientRow) GetName() string      { return r.User }
 
-func (b *board) readClients(ctx context.Context, env *views.Env, since time.Time) {
+func (b *board) readClients(ctx context.Context, env *views.Env, ref pane.Ref) {
 	progress := func(percent int) {
 		if ctx.Err() == nil {
 			b.rows.Mark(feed.State{Phase: feed.Connecting, Doing: fmt.Sprintf("reading the audit log: %d%%", percent)})
@@ -38,17 +40,8 @@ func (b *board) readClients(ctx context.Context, env *views.Env, since time.Time
 	}
 	progress(0)
 
-	log, err := env.AuditLog()
-	if log.Node != "" && since.IsZero() {
-		since = time.Now().Add(-recentOnNode)
-	}
-
 	var found apiload.Clients
-	var covered *auditlog.Coverage
-
-	if err == nil {
-		covered, err = log.Read(ctx, auditlog.Options{Since: since, Progress: progress}, found.Add)
-	}
+	covered, err := readPeriod(ctx, env, ref, progress, found.Add)
 	if ctx.Err() != nil {
 		return
 	}
@@ -64,8 +57,45 @@ func (b *board) readClients(ctx context.Context, env *views.Env, since time.Time
 		rows[i] = &clientRow{c, strings.Join([]string{c.User, c.Agent, c.Verb, c.Resource}, "\x00"), i}
 	}
 
+	headline := describeTop(sorted)
+	if covered.EndsBeforeSince() {
+		headline = "The audit log ends before this period begins."
+	}
+
 	b.rows.Set(views.ReadState(now, nil), rows...)
-	b.page.Store(&page{headline: describeTop(sorted), style: theme.Strong, facts: covered.Describe(), readAt: now, printable: true})
+	b.page.Store(&page{headline: headline, style: theme.Strong, facts: covered.Describe(), readAt: now, printable: true})
+}
+
+// readPeriod visits the events of the period that a view asks for.
+func readPeriod(ctx context.Context, env *views.Env, ref pane.Ref, progress func(int), visit func(*auditlog.Event)) (*auditlog.Coverage, error) {
+	log, err := env.AuditLog()
+	if err != nil {
+		return nil, err
+	}
+
+	options := auditlog.Options{Since: ref.Since, Progress: progress}
+	if log.Node != "" && options.Since.IsZero() {
+		options.Since = time.Now().Add(-recentOnNode)
+	}
+
+	covered, err := log.Read(ctx, options, visit)
+	if err != nil || !covered.EndsBeforeSince() {
+		return covered, err
+	}
+
+	// Only now is the log's date known, and nothing was visited. A log that reaches today may still be written.
+	endsToday := covered.To.Local().Format(time.DateOnly) == env.Now().Local().Format(time.DateOnly)
+	if log.Node != "" || endsToday {
+		return covered, nil
+	}
+
+	since, isTimeOfDay, err := moment.TimeOfDayIn(ref.SinceText, covered.From, covered.To)
+	if !isTimeOfDay {
+		return covered, err
+	}
+
+	options.Since = since
+	return log.Read(ctx, options, visit)
 }
 
 func describeTop(sorted []*apiload.Client) string {
