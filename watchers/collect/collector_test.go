@@ -24,16 +24,18 @@ import (
 // fakeAPI has at most one object of each resource, and watches that deliver nothing. It is for what takes minutes of
 // polling and backoff; test/integration has the collector on a real API server.
 type fakeAPI struct {
-	mu        sync.Mutex
-	uid       string
-	revision  int
-	resources []cluster.Resource
-	objects   map[string]string
-	refusals  map[string]error // by "list RESOURCE/NAMESPACE" or "watch RESOURCE/NAMESPACE"
-	requests  map[string]int
-	silent    bool
-	open      int
-	mostOpen  int
+	mu                   sync.Mutex
+	uid                  string
+	revision             int
+	resources            []cluster.Resource
+	objects              map[string]string
+	refusals             map[string]error // by "list RESOURCE/NAMESPACE" or "watch RESOURCE/NAMESPACE"
+	requests             map[string]int
+	delays               map[string]time.Duration // of lists, by resource
+	listing, mostListing int
+	silent               bool
+	open                 int
+	mostOpen             int
 }
 
 func (a *fakeAPI) with(do func()) {
@@ -80,14 +82,22 @@ func (a *fakeAPI) Get(_ context.Context, gvr schema.GroupVersionResource, _, nam
 	return object, a.request("get", watchers.ListOptions{GVR: gvr, Namespace: name})
 }
 
-func (a *fakeAPI) List(_ context.Context, opt watchers.ListOptions) (page watchers.Page, _ error) {
+func (a *fakeAPI) List(ctx context.Context, opt watchers.ListOptions) (page watchers.Page, _ error) {
+	var delay time.Duration
+	defer a.with(func() { a.listing-- })
+
 	a.with(func() {
+		a.listing++
+		delay, a.mostListing = a.delays[opt.GVR.Resource], max(a.mostListing, a.listing)
 		page.ResourceVersion = strconv.Itoa(a.revision)
 		if object := a.objects[opt.GVR.Resource]; object != "" {
 			page.Items = [][]byte{[]byte(object)}
 		}
 	})
 
+	if delay > 0 && !run.Sleep(ctx, delay, nil) {
+		return watchers.Page{}, ctx.Err()
+	}
 	return page, a.request("list", opt)
 }
 
@@ -113,6 +123,7 @@ func (a *fakeAPI) IsSilent() (silent bool) {
 func withCollector(t *testing.T, test func(*testing.T, *fakeAPI, *Collector)) {
 	synctest.Test(t, func(t *testing.T) {
 		api := &fakeAPI{uid: "a", revision: 100, objects: map[string]string{}, refusals: map[string]error{}, requests: map[string]int{}}
+		api.delays = map[string]time.Duration{}
 		api.serve("", "configmaps", "secrets")
 
 		group := run.NewGroup(t.Context(), func(p run.Panic) { t.Errorf("panic: %v\n%s", p.Value, p.Stack) })

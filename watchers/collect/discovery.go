@@ -65,17 +65,26 @@ func (s *scheduler) probe(ctx context.Context) {
 // endUnserved gives the objects of a CRD that was deleted in a gap their deletions. Discovery alone does not prove that,
 // because it is incomplete while an API server starts.
 func (s *scheduler) endUnserved(ctx context.Context) {
+	const patience = 2 * time.Second // a 404 needs neither etcd nor a backend
+	slowGroups := map[string]bool{}
+
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 
 	for _, store := range s.Stores() {
 		for _, lost := range store.Lost(time.Now()) {
-			if slices.ContainsFunc(s.resources, func(r cluster.Resource) bool { return r.FullName() == lost.Resource.FullName() }) {
+			isServed := slices.ContainsFunc(s.resources, func(r cluster.Resource) bool { return r.FullName() == lost.Resource.FullName() })
+			if isServed || slowGroups[lost.Resource.Group] {
 				continue
 			}
 
 			list := watchers.ListOptions{GVR: lost.Resource.GVR(), Namespace: lost.Namespace, Form: watchers.OnlyMeta, Limit: 1}
-			if _, err := s.options.API.List(ctx, list); apierrors.IsNotFound(err) {
+			request, cancel := context.WithTimeout(ctx, patience)
+			_, err := s.options.API.List(request, list)
+			slowGroups[lost.Resource.Group] = request.Err() != nil
+			cancel()
+
+			if apierrors.IsNotFound(err) {
 				store.BeginList(lost, 0, s.began).End(time.Now())
 			}
 		}

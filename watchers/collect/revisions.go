@@ -37,10 +37,10 @@ func (r *revisionSpace) readCurrent(ctx context.Context, api API) (int64, error)
 	return r.newest, err
 }
 
-// includes decides by the revision of a list that has just been read.
-func (r *revisionSpace) includes(ctx context.Context, api API, list watchers.ListOptions, revision int64) (bool, error) {
+// includes decides by the revision of a list that has just been read. floor is the newest revision from before its request.
+func (r *revisionSpace) includes(ctx context.Context, api API, list watchers.ListOptions, revision, floor int64) (bool, error) {
 	switch {
-	case revision == 0, list.GVR.Resource == "events", revision < r.newest: // events often have an etcd of their own
+	case revision == 0, list.GVR.Resource == "events", revision < floor: // events often have an etcd of their own
 		return false, nil
 	case r.reference == nil:
 		r.reference = &list
@@ -49,7 +49,7 @@ func (r *revisionSpace) includes(ctx context.Context, api API, list watchers.Lis
 		return revision <= current, err
 	}
 
-	r.newest = revision
+	r.newest = max(r.newest, revision)
 	return true, nil
 }
 

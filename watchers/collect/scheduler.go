@@ -29,7 +29,7 @@ var (
 	errReplaced  = errors.New("the context now leads to another cluster")
 )
 
-// scheduler is one run of a collector. Its goroutine sends all requests but the watches, one at a time.
+// scheduler is one run of a collector. Its goroutine owns the streams, and waits for none of their lists and watches.
 type scheduler struct {
 	*Collector
 	group *run.Group
@@ -156,16 +156,16 @@ func (s *scheduler) step(ctx context.Context) time.Duration {
 		s.endUnserved(ctx)
 	}
 
-	next := earlier(s.nextDiscovery, s.nextProbe)
 	for _, st := range s.streams {
-		switch {
-		case st.watch != nil:
-		case !time.Now().Before(st.due):
-			s.read(ctx, st)
+		if s.continueRead(ctx, st) {
 			return 0
-		case st.due.Before(next):
-			next = st.due
 		}
+	}
+
+	due, next := s.nextToRead(earlier(s.nextDiscovery, s.nextProbe))
+	if due != nil {
+		s.beginRead(due)
+		return 0
 	}
 
 	return time.Until(next)
@@ -213,6 +213,8 @@ func (s *scheduler) listAllAgain() {
 // interruptPolled reports no gap, because each row of a polled kind says which period it covers.
 func (s *scheduler) interruptPolled(cause error) {
 	for _, st := range s.streams {
+		st.abandonRead() // its response may be from before the interruption
+
 		if st.watch == nil && st.isKnown() {
 			s.lose(st, nil)
 			st.err, st.due = cause, time.Time{}
@@ -222,15 +224,19 @@ func (s *scheduler) interruptPolled(cause error) {
 
 func (s *scheduler) publish() {
 	status := &Status{Scopes: s.planned, Err: s.offline, missing: s.missing}
+	isStalled := s.isStalled()
 
 	for _, st := range s.streams {
 		described := StreamStatus{Stream: st.Stream, Watched: st.watch != nil, Since: st.since, Err: st.err}
 		if st.err != nil {
 			described.Lost = st.heard
 		}
+		if isStalled && st.isUntried() {
+			described.Err = errNoResponse
+		}
 
 		status.Streams = append(status.Streams, described)
-		status.Starting = status.Starting || s.offline == nil && st.since.IsZero() && st.err == nil
+		status.Starting = status.Starting || s.offline == nil && st.isUntried() && !isStalled
 	}
 
 	s.status.Store(status)

@@ -3,7 +3,6 @@ package collect
 import (
 	"context"
 	"errors"
-	"hash/maphash"
 	"sync/atomic"
 	"time"
 
@@ -28,6 +27,7 @@ const (
 type stream struct {
 	versions.Stream
 	watch *openWatch // nil while it is polled, or has failed
+	read  *listRead  // nil unless a list is in progress
 
 	since      time.Time // of its first list
 	heard      time.Time // until when its changes are known
@@ -37,11 +37,12 @@ type stream struct {
 	isNewKind  bool // its CRD was installed during the collection, so objects are about to follow
 	hasObjects atomic.Bool
 
-	err        error
-	failures   int
-	due        time.Time
-	watchAfter time.Time // it could be listed, but not watched
-	took       time.Duration
+	err          error
+	failures     int
+	failedSlowly bool
+	due          time.Time
+	watchAfter   time.Time // it could be listed, but not watched
+	took         time.Duration
 }
 
 type streamID struct {
@@ -55,6 +56,9 @@ func idOf(resource cluster.Resource, namespace string) streamID {
 
 func (st *stream) isKnown() bool { return !st.since.IsZero() && st.err == nil }
 
+// isUntried reports whether no list of the stream has ended yet.
+func (st *stream) isUntried() bool { return st.since.IsZero() && st.err == nil }
+
 func (st *stream) listOptions() watchers.ListOptions {
 	return watchers.ListOptions{GVR: st.Resource.GVR(), Namespace: st.Namespace, Form: formOf(st.Resource), Limit: pageSize}
 }
@@ -66,7 +70,7 @@ func Explain(err error) string {
 		return "the watch expired (410)"
 	case apierrors.IsForbidden(err):
 		return "forbidden"
-	case err == errSuspended, err == errRestored, err == errReplaced, err == errUnstable:
+	case err == errSuspended, err == errRestored, err == errReplaced, err == errUnstable, err == errNoResponse:
 		return err.Error()
 	case watchers.Away(err), errors.Is(err, context.DeadlineExceeded):
 		return "API server unreachable"
@@ -90,6 +94,7 @@ func (s *scheduler) lose(st *stream, cause error) {
 		st.err = cause
 	}
 
+	st.abandonRead()
 	st.digest = 0
 	for _, store := range s.Stores() {
 		store.Lose(st.Stream, st.heard, gapReason(cause))
@@ -117,14 +122,9 @@ func (st *stream) backOff() {
 	st.due = time.Now().Add(pause)
 }
 
-// read brings a stream without a watch up to date, and then watches it if there is room.
-func (s *scheduler) read(ctx context.Context, st *stream) {
-	began := time.Now()
-
-	unchanged, err := s.poll(ctx, st)
-	if err == nil && !unchanged {
-		err = s.list(ctx, st)
-	}
+// endRead watches a stream that is now up to date if there is room, and otherwise says when to read it again.
+func (s *scheduler) endRead(ctx context.Context, st *stream, began time.Time, err error) {
+	st.failedSlowly = err != nil && time.Since(began) > slowAfter
 
 	if err != nil {
 		if watchers.Away(err) { // the others need not try
@@ -165,123 +165,9 @@ func (s *scheduler) pollInterval(st *stream) time.Duration {
 	var round time.Duration
 	for _, other := range s.streams {
 		if other.watch == nil {
-			round += other.took
+			round += min(other.took, slowAfter) // a slow kind only lengthens its own interval
 		}
 	}
 
-	return max(pollEvery, 10*round)
-}
-
-var digestSeed = maphash.MakeSeed()
-
-// emptyDigest is that of a list without objects. The digests of objects are added to it.
-const emptyDigest = 1
-
-func digestOf(object versions.Object) uint64 {
-	return maphash.Comparable(digestSeed, [3]string{object.Namespace, object.Name, object.UID}) ^ object.Version
-}
-
-// poll lists only the metadata, to find out whether the objects are needed.
-func (s *scheduler) poll(ctx context.Context, st *stream) (unchanged bool, err error) {
-	if st.digest == 0 {
-		return false, nil
-	}
-
-	options := st.listOptions()
-	options.Form = watchers.OnlyMeta
-
-	digest, err := s.eachListed(ctx, st, options, func() error { return nil }, func(versions.Object) {})
-	return digest == st.digest, err
-}
-
-// list replaces a stream's objects in the stores.
-func (s *scheduler) list(ctx context.Context, st *stream) error {
-	// Streams of single namespaces end first, so that they cannot be ahead of the list that replaces them.
-	for _, narrow := range s.streams {
-		if st.Namespace == "" && narrow.Namespace != "" && narrow.Resource.GVR() == st.Resource.GVR() {
-			s.retire(narrow)
-			narrow.due = time.Time{}
-		}
-	}
-
-	began := time.Now()
-	var listings []*versions.Listing
-
-	begin := func() (err error) {
-		listings, err = s.beginListings(ctx, st, began)
-		return err
-	}
-	digest, err := s.eachListed(ctx, st, st.listOptions(), begin, func(object versions.Object) {
-		for _, listing := range listings {
-			listing.Add(object, time.Now())
-		}
-	})
-	if err != nil {
-		return err
-	}
-
-	for _, listing := range listings {
-		listing.End(time.Now())
-	}
-
-	st.digest = digest
-	st.hasObjects.Store(digest != emptyDigest)
-	return nil
-}
-
-func (s *scheduler) beginListings(ctx context.Context, st *stream, began time.Time) (listings []*versions.Listing, err error) {
-	revision := parseRevision(st.version)
-	if st.since.IsZero() {
-		if st.inMainEtcd, err = s.revisions.includes(ctx, s.options.API, st.listOptions(), revision); err != nil {
-			return nil, err
-		}
-	}
-	if !st.inMainEtcd {
-		revision = 0
-	}
-	s.checkRewound(revision, began)
-
-	s.lose(st, nil)
-	for _, store := range s.Stores() {
-		listings = append(listings, store.BeginList(st.Stream, revision, s.began))
-	}
-
-	return listings, nil
-}
-
-// eachListed reads all pages, and returns their digest. It calls begin once the list's version is known.
-func (s *scheduler) eachListed(
-	ctx context.Context,
-	st *stream,
-	options watchers.ListOptions,
-	begin func() error,
-	do func(versions.Object),
-) (digest uint64, _ error) {
-	for digest = emptyDigest; ; {
-		request, cancel := context.WithTimeout(ctx, requestTimeout)
-		page, err := s.options.API.List(request, options)
-		cancel()
-
-		if err == nil && options.Continue == "" {
-			st.version = page.ResourceVersion
-			err = begin()
-		}
-		if err != nil {
-			return 0, err
-		}
-
-		for _, item := range page.Items {
-			object, err := st.describe(item)
-			if err != nil {
-				return 0, err
-			}
-
-			digest += digestOf(object)
-			do(object)
-		}
-
-		if options.Continue = page.Continue; page.Continue == "" {
-			return digest, nil
-		}
-	}
+	return max(pollEvery, 10*round, 10*st.took)
 }
