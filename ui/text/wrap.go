@@ -63,7 +63,7 @@ func wrap(starts []pos, line []draw.Span, w int) []pos {
 				off++
 				continue
 			}
-			n := min(len(s)-off, room-used)
+			n := min(len(s)-off, max(0, room-used)) // a wide character overfills a row of one cell
 			width := n
 			if !flat {
 				n, width, _, _ = draw.First(s[off:])
