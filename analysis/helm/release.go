@@ -19,6 +19,7 @@ import (
 
 	"fathom/internal/coverage"
 	"fathom/internal/mask"
+	"fathom/internal/yamltext"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
@@ -158,11 +159,13 @@ func Mask(o mask.Options, releases ...*Release) {
 }
 
 // ValuesText returns the values that were given.
-func (r *Release) ValuesText() string {
+func (r *Release) ValuesText() string { return r.formatValues(yaml.Marshal) }
+
+func (r *Release) formatValues(marshal func(any) ([]byte, error)) string {
 	if m, ok := r.values.(map[string]any); r.values == nil || ok && len(m) == 0 {
 		return "# No user-supplied values; the chart defaults apply.\n"
 	}
-	text, err := yaml.Marshal(r.values)
+	text, err := marshal(r.values)
 	if err != nil {
 		return "# The values cannot be shown: " + strings.ReplaceAll(err.Error(), "\n", " ") + "\n"
 	}
@@ -170,15 +173,20 @@ func (r *Release) ValuesText() string {
 }
 
 // Text returns the chart of a release, its values, and the manifests that came out of it.
-func (r *Release) Text() string {
+func (r *Release) Text() string { return r.format(yaml.Marshal) }
+
+// TextForDiff is [Release.Text] in the form of [yamltext.ForDiff].
+func (r *Release) TextForDiff() string { return r.format(yamltext.ForDiff) }
+
+func (r *Release) format(marshal func(any) ([]byte, error)) string {
 	var b strings.Builder
 	m := &r.Chart.Metadata
 	fmt.Fprintf(&b, "# Chart %s %s (app version %s)\n# %s\n\n# User-supplied values\n", m.Name, m.Version, m.AppVersion, r.Info.Description)
-	b.WriteString(r.ValuesText() + "\n# Manifests\n")
+	b.WriteString(r.formatValues(marshal) + "\n# Manifests\n")
 	for _, o := range r.manifests {
 		if broken, ok := o.(string); ok {
 			b.WriteString("---\n# This manifest is not valid YAML, so it is not shown" + templateOf(broken) + ".\n")
-		} else if text, err := yaml.Marshal(o); err == nil {
+		} else if text, err := marshal(o); err == nil {
 			m, _ := o.(map[string]any)
 			b.WriteString(ManifestStart + strings.Join(strings.Fields(watchers.TextAt(m, "kind")+" "+watchers.TextAt(m, "metadata", "name")), " ") + "\n")
 			b.Write(text)

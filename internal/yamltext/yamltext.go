@@ -37,6 +37,10 @@ func FromJSON(data []byte) ([]byte, error) {
 // FromJSONQuoted is like [FromJSON], but writes the strings for which inQuotes returns true in double quotes on one
 // line, where everything can be escaped.
 func FromJSONQuoted(data []byte, inQuotes func(string) bool) ([]byte, error) {
+	return format(data, writer{inQuotes: inQuotes})
+}
+
+func format(data []byte, w writer) ([]byte, error) {
 	dec := json.NewDecoder(bytes.NewReader(data))
 	dec.UseNumber()
 	var v any
@@ -47,7 +51,7 @@ func FromJSONQuoted(data []byte, inQuotes func(string) bool) ([]byte, error) {
 		return nil, errors.New("reading JSON: unexpected data after the value")
 	}
 	var b bytes.Buffer
-	w := writer{inQuotes: inQuotes, deepest: deepest(v), mark: "in" + rand.Text() + "line"}
+	w.deepest, w.mark = deepest(v), "in"+rand.Text()+"line"
 	if w.deepest < unbounded {
 		fmt.Fprintf(&b, "# Values nested more than %d levels deep are shown on one line.\n", w.deepest)
 	}
@@ -105,6 +109,8 @@ type writer struct {
 	inQuotes func(string) bool
 	deepest  int // number of levels with their own lines
 
+	keepsLines bool // see [ForDiff]
+
 	// Values on one line are written as JSON, which is valid YAML. The encoder keeps 400 bytes for each value until the
 	// end, so it gets a placeholder instead.
 	mark   string
@@ -112,8 +118,10 @@ type writer struct {
 }
 
 // placeholder returns what stands for v until it is written on one line.
-func (w *writer) placeholder(v any) string {
-	w.inline = append(w.inline, oneLine(v))
+func (w *writer) placeholder(v any) string { return w.reserve(oneLine(v)) }
+
+func (w *writer) reserve(text []byte) string {
+	w.inline = append(w.inline, text)
 	return w.mark + strconv.Itoa(len(w.inline)-1) + "."
 }
 
@@ -143,6 +151,9 @@ func (w *writer) block(v any, depth int) any {
 		}
 		return &yaml.Node{Kind: yaml.ScalarNode, Value: v.String()}
 	case string:
+		if w.keepsLines && spread(v) {
+			return w.literalBlock(v)
+		}
 		if w.quoted(v) {
 			return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: v, Style: yaml.DoubleQuotedStyle}
 		}
@@ -193,7 +204,7 @@ func oneLine(v any) []byte {
 
 func unprintable(r rune) bool { return r >= 0x7f && !unicode.IsPrint(r) }
 
-// filled replaces the placeholders with the values on one line.
+// filled replaces the placeholders with their texts.
 func (w *writer) filled(text []byte) []byte {
 	if len(w.inline) == 0 {
 		return text
@@ -204,7 +215,7 @@ func (w *writer) filled(text []byte) []byte {
 		number, rest, _ := bytes.Cut(after, []byte("."))
 		i, _ := strconv.Atoi(string(number))
 		b.Write(before)
-		b.Write(w.inline[i])
+		writeIndented(&b, w.inline[i])
 		text = rest
 	}
 	b.Write(text)

@@ -28,6 +28,7 @@ type Options struct {
 	// Reveal is the element of Decoded.Keys whose value is shown; "*" shows everything.
 	Reveal        string
 	ManagedFields bool // show metadata.managedFields
+	ForDiff       bool // see [yamltext.ForDiff]
 	// Err is the Err method of a context, or nil. Once it returns an error, the result may be incomplete, because
 	// nobody is waiting for it.
 	Err func() error
@@ -198,7 +199,11 @@ func (in *input) yaml(d Decoded, v any) Decoded {
 	if in.o.ended() {
 		return d
 	}
-	out, err := yamltext.Marshal(v)
+	marshal := yamltext.Marshal
+	if in.o.ForDiff {
+		marshal = yamltext.ForDiff
+	}
+	out, err := marshal(v)
 	if err != nil {
 		return in.masked(d, "The value cannot be converted to YAML.", in.bytes)
 	}

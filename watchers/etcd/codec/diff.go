@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"regexp"
+	"slices"
 
 	"fathom/internal/diff/linediff"
 )
@@ -23,7 +24,7 @@ type Difference struct {
 // Diff compares two values of a key as [Decode] shows them. A nil value means that there is none. Secrets stay masked;
 // if one has changed, the mask of the new value says "changed". Reveal is ignored.
 func Diff(key string, before, after []byte, o Options) Difference {
-	o.Reveal, o.tag = "", NewTag()
+	o.Reveal, o.tag, o.ForDiff = "", NewTag(), true
 	d := Difference{Equal: bytes.Equal(before, after)}
 	if len(before) > 0 {
 		d.Old = Decode(key, before, o)
@@ -88,17 +89,33 @@ func untag(lines []linediff.Line) {
 		}
 		places[place(l.Text)] = true
 	}
+	replaced := map[string]bool{} // the lines that were removed just before, with and without tags
 	for i := range lines {
 		l := &lines[i]
+		look := tagged.ReplaceAllString(l.Text, "$1>")
+		switch l.Kind {
+		case linediff.Same:
+			if len(replaced) > 0 {
+				replaced = map[string]bool{}
+			}
+		case linediff.Removed:
+			replaced[look], replaced[l.Text] = true, true
+		}
+		// Two secrets that have changed places have no new tag.
+		swapped := l.Kind == linediff.Added && replaced[look] && !replaced[l.Text] && !hasNewTag(l.Text, old)
 		added := l.Kind == linediff.Added && places[place(l.Text)]
 		l.Text = tagged.ReplaceAllStringFunc(l.Text, func(s string) string {
 			m := tagged.FindStringSubmatch(s)
-			if added && !old[m[2]] {
+			if swapped || added && !old[m[2]] {
 				return m[1] + ", changed>"
 			}
 			return m[1] + ">"
 		})
 	}
+}
+
+func hasNewTag(line string, old map[string]bool) bool {
+	return slices.ContainsFunc(tagged.FindAllStringSubmatch(line, -1), func(m []string) bool { return !old[m[2]] })
 }
 
 // place returns the text before the first mask of a line, which is the name of the field.

@@ -47,6 +47,8 @@ func TestDiff(t *testing.T) {
 		"json":    {"/k", []byte(`{"a":1,"b":[1,2]}`), []byte(`{"b":[1,3],"a":1}`), "-- 2\n+- 3\n", ""},
 		"a Secret's value": {"/registry/secrets/a/b", secret(map[string]string{"p": hush, "q": "same"}), secret(map[string]string{"p": hush2, "q": "same"}),
 			"-  p: <masked, 21 bytes>\n+  p: <masked, 21 bytes, changed>\n", ""},
+		"swapped values": {"/registry/secrets/a/b", secret(map[string]string{"p": hush, "q": hush2}), secret(map[string]string{"p": hush2, "q": hush}),
+			"-  p: <masked, 21 bytes>\n-  q: <masked, 21 bytes>\n+  p: <masked, 21 bytes, changed>\n+  q: <masked, 21 bytes, changed>\n", ""},
 		"a Secret's key": {"/registry/secrets/a/b", secret(map[string]string{"q": "same"}), secret(map[string]string{"p": hush, "q": "same"}),
 			"+  p: <masked, 21 bytes>\n", ""},
 		"a Secret that cannot be decoded": {"/registry/secrets/a/b", []byte(hush), []byte(hush2), "-<masked, 21 bytes>\n+<masked, 21 bytes, changed>\n", ""},

@@ -120,7 +120,7 @@ func (k *Reader) crossCheck(ctx context.Context, kube cluster.APIServer, key str
 	if err != nil {
 		return c, fmt.Errorf("encoding %s as JSON: %w", id, err)
 	}
-	o.ManagedFields = false
+	o.ManagedFields, o.ForDiff = false, true
 	c.ServedYAML = codec.Decode(key, data, o).Text
 	if data, err = json.Marshal(stored); err != nil {
 		return c, fmt.Errorf("encoding %s as JSON: %w", id, err)
