@@ -95,6 +95,9 @@ func (d *differ) visit(at []string, a, b any) (x, y map[string]any, order []stri
 	if p.noise(d.kind) || same(p, a, b) {
 		return nil, nil, nil
 	}
+	if p.is("metadata", "deletionTimestamp") && a != nil { // a shorter grace period moves it, as the kubelet's last request does
+		return nil, nil, nil
+	}
 	s := p.subject(d.several)
 	if s.text == subjectCause && b == nil { // the next change has none
 		return nil, nil, nil

@@ -37,6 +37,8 @@ func TestBetween(t *testing.T) {
 		want                []string
 	}{
 		{"replicas", `{"spec":{"replicas":3}}`, `{"spec":{"replicas":4}}`, []string{"replicas 3 → 4"}},
+		{"a shorter grace period", `{"metadata":{"deletionTimestamp":"2026-01-01T12:00:30Z","deletionGracePeriodSeconds":30}}`,
+			`{"metadata":{"deletionTimestamp":"2026-01-01T12:00:00Z","deletionGracePeriodSeconds":0}}`, nil},
 		{"a tag", one(`"image":"reg.io/shop/checkout:1.9.2"`), one(`"image":"reg.io/shop/checkout:1.9.3"`), []string{"image checkout:1.9.2 → 1.9.3"}},
 		{"another image", one(`"image":"reg.io/shop/checkout:1"`), one(`"image":"reg.io/shop/cart:2"`), []string{"image checkout:1 → cart:2"}},
 		{"another registry", one(`"image":"a.io/x:1"`), one(`"image":"b.io:5000/x:1"`), []string{"image a.io/x:1 → b.io:5000/x:1"}},
