@@ -21,6 +21,13 @@ var (
 	literalInTemplate  = regexp.MustCompile(`(?:^\W+?|\|\||\bor|\bdefault\(?|\bfetch\([^,)]*,)\s*["'][^"']`)
 	commandOutput      = regexp.MustCompile("\\$\\([^()]*\\)|`[a-z]+ [^`\n]*`")
 
+	// A read of an environment variable without a default. The group matches an assignment or a fallback after it.
+	environmentLookup = regexp.MustCompile(`(?:(?:os\.)?environ(?:\.get)?|(?:os\.|System\.)?[gG]etenv|(?:\$_)?ENV(?:\.fetch)?|process\.env)` +
+		`[\[(]["']\w+["'](?:, *(?:""|''|None|nil))?[\])]( *(?:=|\|\||\?|or ))?`)
+
+	// Masking takes the scheme of an Authorization header for a part of the credential.
+	authScheme = regexp.MustCompile(`^(?i:bearer|basic|token|api-?key|api-token|splunk) +`)
+
 	// Masking hides all of a section such as "token:", also the fields that only say who issues one.
 	issuerSetting = regexp.MustCompile(`(?m)^( +(?:realm|service|audience|scope): +)["']?(?:https?://[\w.:-]+)?[a-z_./-]*["']?$`)
 
@@ -31,7 +38,8 @@ var (
 		`\$(?:[a-z][a-z0-9-]*:)?[a-z][a-zA-Z]+\d?(?:[.-][a-z][a-zA-Z]+\d?)+`, // Argo CD's $key and $secret:key
 		`true|false|/(?:etc|var|run|mnt|opt)/[\w./-]+|(?:/[\w.-]+)+\.(?:key|pem|json|ya?ml)`,
 		`(?:vault:|ref\+\w+://|(?:op|sm|berglas|file)://|arn:aws[\w-]*:(?:secretsmanager|ssm|kms):|projects/[\w-]+/secrets/)\S+`,
-		`(?:os\.environ(?:\.get)?|(?:os\.|System\.)?[gG]etenv|ENV)[\[(]["']\w+["']?[\])]?;?|process\.env\.\w+;?`,
+		`<path:[^<>\s]+>|[\w-]+@azurekeyvault`, // argocd-vault-plugin and akv2k8s
+		`process\.env\.\w+;?`,
 	}, "|") + `)$`)
 )
 
@@ -55,6 +63,13 @@ func withoutExpressions(value string) (text string, commands []string) {
 	text = templateExpression.ReplaceAllStringFunc(value, func(expression string) string {
 		if literalInTemplate.MatchString(expression) {
 			return expression
+		}
+		return anyVariable
+	})
+
+	text = environmentLookup.ReplaceAllStringFunc(text, func(lookup string) string {
+		if environmentLookup.FindStringSubmatch(lookup)[1] != "" {
+			return lookup
 		}
 		return anyVariable
 	})
@@ -88,5 +103,6 @@ func isLiteral(masked string) bool {
 		masked = strings.Trim(masked, "[]")
 	}
 
-	return !secretReference.MatchString(strings.Trim(masked, "\"' \t\n"))
+	credential := authScheme.ReplaceAllString(strings.Trim(masked, "\"' \t\n"), "")
+	return !secretReference.MatchString(credential)
 }
