@@ -58,6 +58,7 @@ func Gather(ctx context.Context, from string, picks ...Pick) (*Restore, error) {
 
 	if slices.ContainsFunc(picks, func(pick Pick) bool { return pick.FromDump }) {
 		for _, o := range g.objects {
+			o.dropMaskedChecksums()
 			o.redacted = findRedacted(o.saved)
 		}
 	}

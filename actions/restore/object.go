@@ -56,6 +56,8 @@ type savedObject struct {
 	unread   []unreadNeed
 	redacted []string    // the fields in which a dump has a marker for the value
 	absent   []objectKey // those without which it does not work, and which the source lacks
+
+	checksums [][]string // the paths of the masked checksum annotations, which saved no longer has
 }
 
 // objectKey identifies an object across lives and API versions, as an owner reference does.

@@ -167,6 +167,7 @@ func (p *plan) compareWithLive(ctx context.Context, it *item) error {
 	case live == nil:
 		it.fate = created
 		it.body = manifests.Portable(it.saved)
+		it.useLiveChecksums(it.body)
 	case live.GetDeletionTimestamp() != nil && it.resource() == namespaces:
 		return actions.Refuse("%s is still terminating. To keep the disks of its remaining PVCs, set their PersistentVolumes' "+
 			"reclaim policy to Retain NOW. Restore the namespace after deletion completes.", it.target)
@@ -179,7 +180,9 @@ func (p *plan) compareWithLive(ctx context.Context, it *item) error {
 	case it.role == needed || it.isRevision() || it.resource() == pods && it.controller() != nil:
 		it.fate = unchanged
 	default:
-		it.planOverwrite(it.withLiveStorage())
+		wanted := it.withLiveStorage()
+		it.useLiveChecksums(wanted)
+		it.planOverwrite(wanted)
 	}
 
 	return nil

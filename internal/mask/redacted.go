@@ -48,10 +48,17 @@ func Redacted(s string) bool {
 }
 
 // RedactedFields returns the paths of the [Redacted] values and keys in an object.
-func RedactedFields(object map[string]any) (paths []string) {
+func RedactedFields(object map[string]any) []string { return fieldsWith(object, Redacted) }
+
+// MaskedFields is like [RedactedFields], but only for what fathom has masked. A live object may have "***" as a value.
+func MaskedFields(object map[string]any) []string {
+	return fieldsWith(object, func(s string) bool { return s == Hidden || Marked(s) || Marked(decodedOrSame(s)) })
+}
+
+func fieldsWith(object map[string]any, hasMarker func(string) bool) (paths []string) {
 	var visit func(v any, p *place)
 	visit = func(v any, p *place) {
-		if s, _ := v.(string); Redacted(s) || strings.Contains(p.name, Hidden) {
+		if s, _ := v.(string); hasMarker(s) || strings.Contains(p.name, Hidden) {
 			paths = append(paths, p.path())
 		}
 

@@ -381,6 +381,24 @@ redacted values are never restored:
   fields:
     ConfigMap/hosts .data.db: 10.0.0.1:5432
 
+a masked checksum is omitted, or stays as it is:
+  dump: true
+  picked:
+  - {apiVersion: apps/v1, kind: Deployment, metadata: {name: gone}, spec: &summed {template: {metadata: {annotations: {checksum/config: "<masked, 64 bytes>"}}}}}
+  - {apiVersion: apps/v1, kind: Deployment, metadata: {name: web, labels: {tier: old}}, spec: *summed}
+  - {kind: ConfigMap, metadata: {name: login, annotations: {password-hash: "<masked, 64 bytes>"}}}
+  live:
+  - {apiVersion: apps/v1, kind: Deployment, metadata: {name: web, labels: {tier: new}}, spec: {template: {metadata: {annotations: {checksum/config: 3fa9}}}}}
+  plan: |
+    From backup.db: create 1, overwrite 1, skip 1.
+    [x] overwrite Deployment shop/web: see the diff below; keeps the live annotation checksum/config (masked in the source)
+    [x] create Deployment shop/gone: omits the annotation checksum/config (masked in the source)
+    --- skip ConfigMap shop/login: redacted in the source: metadata.annotations.password-hash
+  fields:
+    Deployment/gone .spec.template.metadata.annotations: ""
+    Deployment/web .spec.template.metadata.annotations: '{"checksum/config":"3fa9"}'
+    Deployment/web .metadata.labels.tier: old
+
 a marker in a snapshot is a value:
   picked:
   - {kind: ConfigMap, metadata: {name: filter}, data: {replacement: "[REDACTED]"}}
