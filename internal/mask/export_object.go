@@ -173,6 +173,7 @@ func (x *objectExport) examine(n *node) {
 	if current != n.text {
 		n.secrets = maskedSpans(current, n.text)
 	}
+	found.suspects = append(slices.Clip(found.suspects), accountPasswords(label, n.text)...)
 	if x.isSuspectField(n, label, name.suspicion) {
 		found.suspects = all
 	}

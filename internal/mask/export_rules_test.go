@@ -71,12 +71,46 @@ func TestExportMasksLikelySecrets(t *testing.T) {
 		`cloud.auth: "elastic:canary"`, `PlainLoginModule required user_bob="canary";`, `"bob" "canary"`,
 		"  secureJsonData:\n    httpHeaderValue1: canary\n", `{"secureJsonData": {"a": "canary"}}`,
 		`{"encrypt": "pUqJrVyVRj5jsiYEkcanary="}`, "x-honeycomb-team: canary", "HEADERS=x-honeycomb-team=canary",
+		"db.auth('root','canary')", `mongosh --eval "db.auth(\"root\", \"canary\")"`, `smtp.login(user, "canary")`,
 		"The initial admin password:\n\ncanary\n", `{"set-cookie":["sid=canary; Path=/"]}`,
 		`[(b'host', b'a'), (b'x-api-key', b'canary')]`, `[('cookie', 'sid=canary')]`, `[(b'authorization', b'Token canary')]`,
 	} {
 		e := NewExporter(false)
 		if got := exported(e, objectOf(t, "{kind: ConfigMap, data: {file: %q}}", text)) + e.Text(text); strings.Contains(got, "canary") {
 			t.Errorf("got %q", got)
+		}
+	}
+}
+
+func TestExportMasksListsOfAccounts(t *testing.T) {
+	for value, want := range map[string]string{
+		"ada:canary:1001 bob:canary:::upload": "ada:<masked, 6 bytes, REDACTED>:1001 bob:<masked, 6 bytes, REDACTED>:::upload",
+		"ada::1001 system:admin bob":          "ada::1001 system:admin bob",
+		"http://users:8080":                   "http://users:8080",
+	} {
+		pod := objectOf(t, "{kind: Pod, spec: {containers: [{env: [{name: SFTP_USERS, value: %q}]}]}}", value)
+		if got := exported(NewExporter(false), pod); !strings.Contains(got, want) {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestOnlyMaskedChecksumsAreDropped(t *testing.T) {
+	for name, dropped := range map[string]bool{
+		"checksum/config": true, "checksum/db-password": true, "example.com/config-hash": true, "configSHA256": true,
+		"password-hash": false, "client-secret": false,
+	} {
+		const manifest = `{"kind":"Deployment","metadata":{"annotations":{%q:%q}},"spec":{"template":{"metadata":{"annotations":{%q:%q}}}}}`
+		hash := strings.Repeat("3fa9", 16)
+		object := objectOf(t, manifest, copies[0], fmt.Sprintf(manifest, "a", "b", name, hash), name, hash)
+
+		if paths := DropChecksums(object); paths != nil {
+			t.Errorf("%v is not masked", paths)
+		}
+
+		NewSeries().Object(object)
+		if paths, left := DropChecksums(object), MaskedFields(object); (len(paths) == 1) != dropped || (left == nil) != dropped {
+			t.Errorf("%s: dropped %v, and left %v", name, paths, left)
 		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 
 // suspects finds likely secrets in configuration files, command lines and logs, which the rules for screens leave.
 func (e *Exporter) suspects(s string) []span {
-	spans := userLists(s)
+	spans := append(userLists(s), loginCalls(s)...)
 	jaas := strings.Contains(s, "LoginModule")
 
 	for from, to := inName.run(s, 0, 3); to > 0 && to < len(s); from, to = inName.run(s, to, 3) {
