@@ -1,6 +1,7 @@
 package kube
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -60,5 +61,51 @@ func TestRevertRefusesMaskedValues(t *testing.T) {
 	_, err := revertBetween(t, withPassword("h7Gq2LpX9vTz4Wkd"), withPassword("Qz8mB3nR6yKc1Jfs"))
 	if want := "cannot revert: spec.template.spec.containers[app].env[DB_PASSWORD].value is masked"; err == nil || err.Error() != want {
 		t.Errorf("error %v, want %q", err, want)
+	}
+}
+
+func TestRevertSaysWhatARecordingHides(t *testing.T) {
+	withPassword := func(image, value string) string {
+		return web(image, "proxy:1", `,"env":[{"name":"DB_PASSWORD","value":"`+value+`"}]`)
+	}
+	withChecksum := func(image, value string) string {
+		return strings.Replace(web(image, "proxy:1", ""), `"template":{`, `"template":{"metadata":{"annotations":{"checksum/credentials":"`+value+`"}},`, 1)
+	}
+
+	const hidden, value = "<masked, 16 bytes>", "3fa93fa93fa93fa9"
+	const checksumStays = "Masked checksum annotations stay as they are now: checksum/credentials."
+
+	for name, c := range map[string]struct {
+		before, after, live, says string
+		edits                     int
+	}{
+		"equal masks": {
+			withPassword("web:1", hidden), withPassword("web:2", hidden), withPassword("web:2", value),
+			"Masked values may have changed too, and will not be reverted: spec.template.spec.containers[0].env[0].value.", 1,
+		},
+		"different masks":  {withPassword("web:1", "<masked, 9 bytes>"), withPassword("web:2", hidden), "", "env[DB_PASSWORD].value is masked", 0},
+		"a checksum":       {withChecksum("web:1", hidden), withChecksum("web:2", hidden), withChecksum("web:2", value), checksumStays, 1},
+		"a new checksum":   {web("web:1", "proxy:1", ""), withChecksum("web:2", hidden), withChecksum("web:2", value), checksumStays, 1},
+		"a known checksum": {withChecksum("web:1", "77b077b077b077b0"), withChecksum("web:2", value), withChecksum("web:2", value), "checksum/credentials", 2},
+		"a conversion": {
+			strings.Replace(web("web:1", "proxy:1", ""), "apps/v1", "apps/v1beta2", 1), web("web:2", "proxy:1", ""), "",
+			"converted from apps/v1beta2 to apps/v1", 0,
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var preview actions.Preview
+
+			action, err := revertBetween(t, c.before, c.after)
+			if err == nil {
+				api := testactions.NewAPI(t)
+				api.Seed()
+				api.Set(webPath, c.live)
+				preview, err = newRig(t, testactions.Servers{API: api}).Preview(t.Context(), action, webTarget(), "")
+			}
+
+			if said := fmt.Sprint(preview.Lines, err); !strings.Contains(said, c.says) || len(preview.Edits) != c.edits {
+				t.Errorf("%s: says %s, with the edits %v", name, said, preview.Edits)
+			}
+		})
 	}
 }

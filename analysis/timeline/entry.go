@@ -80,8 +80,10 @@ type Entry struct {
 	Revision  int64 // 0 unless a history has the change
 	Warning   bool
 
-	// Masked means that the change is in values that a recording has masked.
+	// Masked means that the change, or a part of it, is in values that a recording has masked.
 	Masked bool
+	// MaskedSame means that the recording knows the opposite. With neither, equal masks may hide a change.
+	MaskedSame bool
 	// InEtcd means that etcd's history had the revision when it was read.
 	InEtcd bool
 	// Store is nil unless it has the change, under the time Stored.

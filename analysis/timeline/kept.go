@@ -120,7 +120,7 @@ func (r *recorder) keptEntries(store *versions.Store, kept versions.Change) []*E
 
 	r.latest = time.Time{}
 	entries := r.entriesOf(resource, change)
-	if len(entries) == 0 && kept.Masked && !kept.Routine {
+	if len(entries) == 0 && (kept.Masked || kept.Hidden == versions.HiddenChanged) && !kept.Routine {
 		entries = r.maskedEntries(resource, change)
 	}
 
@@ -131,6 +131,7 @@ func (r *recorder) keptEntries(store *versions.Store, kept versions.Change) []*E
 
 		entry.Store, entry.Stored = store, kept.At
 		entry.Before, entry.After = bytes.Clone(entry.Before), bytes.Clone(entry.After)
+		noteHidden(entry, kept.Hidden)
 		if !kept.Imported {
 			markAsWatched(entry, kept)
 		}
@@ -150,6 +151,16 @@ func (r *recorder) maskedEntries(resource kinds.Resource, change stored.Change) 
 	entry.Masked, entry.ofData = true, true
 
 	return []*Entry{entry}
+}
+
+// noteHidden completes a row whose two versions have equal masks.
+func noteHidden(entry *Entry, hidden versions.Hidden) {
+	entry.MaskedSame = hidden == versions.HiddenSame
+
+	if hidden == versions.HiddenChanged && entry.Before != nil && entry.After != nil {
+		entry.Summary += ", masked value changed"
+		entry.Masked, entry.ofData = true, true
+	}
 }
 
 func markAsWatched(entry *Entry, kept versions.Change) {

@@ -81,3 +81,42 @@ func TestARestoreIsOneRow(t *testing.T) {
 		t.Errorf("got %s", summariesOf(&Timeline{Entries: merged}))
 	}
 }
+
+func TestARowNamesTheMaskedPartOfAChange(t *testing.T) {
+	for hidden, want := range map[versions.Hidden]Entry{
+		versions.HiddenUnknown: {Summary: "key mode changed"},
+		versions.HiddenSame:    {Summary: "key mode changed", MaskedSame: true},
+		versions.HiddenChanged: {Summary: "key mode changed, masked value changed", Masked: true},
+	} {
+		change := watchedChange(7, "1 fast", "1 slow")
+		change.Hidden = hidden
+
+		got := newRecorder().keptEntries(versions.NewStore(versions.Limits{}), change)[0]
+		if got.Summary != want.Summary || got.Masked != want.Masked || got.MaskedSame != want.MaskedSame {
+			t.Errorf("%d: got %+v", hidden, got)
+		}
+	}
+}
+
+func TestAConversionIsNoChangeByTheWriter(t *testing.T) {
+	const manifest = `{"apiVersion":"example.com/%s","kind":"Widget","metadata":{"name":"a","generation":%d,"labels":{"a":%q}},"spec":{%s}}`
+
+	for want, after := range map[string][]byte{
+		"":                fmt.Appendf(nil, manifest, "v2", 1, "x", `"renamed":1`),
+		"label a changed": fmt.Appendf(nil, manifest, "v2", 1, "y", `"renamed":1`),
+		"size 1 → 2":      fmt.Appendf(nil, manifest, "v2", 2, "x", `"size":2`),
+	} {
+		change := versions.Change{
+			Resource: cluster.Resource{Group: "example.com", Version: "v2", Name: "widgets", Kind: "Widget"},
+			Name:     "a", At: noon, Before: fmt.Appendf(nil, manifest, "v1", 1, "x", `"size":1`), After: after,
+		}
+
+		got := ""
+		for _, entry := range newRecorder().keptEntries(versions.NewStore(versions.Limits{}), change) {
+			got += entry.Summary
+		}
+		if got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

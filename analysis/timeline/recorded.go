@@ -195,6 +195,11 @@ func (r *recorder) opaqueEntry(resource kinds.Resource, change stored.Change) *E
 }
 
 func (r *recorder) describeUpdate(entry *Entry, change stored.Change, before, after *unstructured.Unstructured) *Entry {
+	if from, to := before.GetAPIVersion(), after.GetAPIVersion(); from != to {
+		before = asVersionOf(before, after)
+		entry.Details = append(entry.Details, "The object was converted from "+from+" to "+to+", which may explain some differences.")
+	}
+
 	what := changes.Between(before.Object, after.Object, nil).What
 	what = slices.DeleteFunc(what, isConditionTaint)
 	if len(what) == 0 && IsSecret(entry.Object.GVR) {
@@ -230,6 +235,20 @@ func (r *recorder) describeUpdate(entry *Entry, change stored.Change, before, af
 	}
 
 	return entry
+}
+
+// asVersionOf takes out of an earlier version what the API server has changed, not the writer, after a CRD has gained a version.
+func asVersionOf(before, after *unstructured.Unstructured) *unstructured.Unstructured {
+	converted := before.DeepCopy()
+
+	// Each write outside metadata and status raises the generation, so otherwise all of that is conversion.
+	if generation := before.GetGeneration(); generation != 0 && generation == after.GetGeneration() {
+		converted = after.DeepCopy()
+		converted.Object["metadata"] = before.Object["metadata"]
+	}
+
+	converted.SetAPIVersion(after.GetAPIVersion())
+	return converted
 }
 
 // repeatedWriter names the manager of a write that has left managedFields as they were. Only a second write in the same

@@ -13,6 +13,7 @@ import (
 	kubeactions "fathom/actions/kube"
 	"fathom/analysis/timeline"
 	"fathom/internal/figure"
+	"fathom/internal/mask"
 	"fathom/keymap"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
@@ -83,6 +84,8 @@ func WhyNotRevertible(entry *timeline.Entry) string {
 		return "only the journal knows this change: undo it in :journal"
 	case timeline.IsSecret(entry.Object.GVR):
 		return "cannot revert: the values of Secrets are masked"
+	case entry.Masked && entry.Before != nil:
+		return "cannot revert: this change also set a value that is masked in the recording"
 	case entry.Masked:
 		return "cannot revert: the value is masked in the recording"
 	case entry.Before != nil && entry.After != nil:
@@ -130,8 +133,8 @@ func ConfirmRevert(entry *timeline.Entry) tea.Msg {
 	target := views.TargetOf(object)
 
 	revert := kubeactions.Revert
-	if entry.Source == timeline.FromRecording {
-		revert = kubeactions.RevertRecorded
+	if entry.MaskedSame {
+		revert = kubeactions.RevertVisible
 	}
 
 	action, err := revert(target, before, after)
@@ -139,12 +142,15 @@ func ConfirmRevert(entry *timeline.Entry) tea.Msg {
 		return views.Failed(err)
 	}
 
+	mask.DropChecksums(before.Object) // the revert leaves them alone
+	mask.DropChecksums(after.Object)
+	from, to := encodeObjectForDiff(after), encodeObjectForDiff(before)
+
 	return pane.ActMsg{
 		Action:  action,
 		Targets: []actions.Target{target},
 		Detail: func(ctx context.Context, _ string) [][]draw.Span {
-			reversed := codec.Diff("", encodeForDiff(entry.After), encodeForDiff(entry.Before), codec.Options{Err: ctx.Err})
-			return document.DialogDiff(reversed)
+			return document.DialogDiff(codec.Diff("", from, to, codec.Options{Err: ctx.Err}))
 		},
 	}
 }

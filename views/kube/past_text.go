@@ -73,6 +73,11 @@ func encodeForDiff(version []byte) []byte {
 		return nil
 	}
 
+	return encodeObjectForDiff(object)
+}
+
+// encodeObjectForDiff modifies the object.
+func encodeObjectForDiff(object *unstructured.Unstructured) []byte {
 	delete(object.Object, "status")
 	for _, field := range []string{"resourceVersion", "generation", "managedFields"} {
 		unstructured.RemoveNestedField(object.Object, "metadata", field)

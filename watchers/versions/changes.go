@@ -28,6 +28,7 @@ type Change struct {
 	Imported bool
 	// Masked means that the versions differed only in values that are masked.
 	Masked bool
+	Hidden Hidden
 }
 
 // Gap is a period in which changes may be missing.
@@ -161,7 +162,7 @@ func (r record) asChange() Change {
 		Created: r.has(createdFlag), Deleted: r.has(deletedFlag), Routine: r.has(routineFlag),
 		Before: r.before, After: r.value,
 		At: fromNanos(r.at), Since: fromNanos(r.since),
-		Imported: r.has(importedFlag), Masked: r.has(maskedFlag),
+		Imported: r.has(importedFlag), Masked: r.has(maskedFlag), Hidden: r.hidden(),
 	}
 	if change.Imported {
 		change.At, change.Since = change.Since, time.Time{}

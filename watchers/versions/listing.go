@@ -47,7 +47,8 @@ func (l *Listing) Add(object Object, at time.Time) {
 			l.remove(c, list)
 		case list.last().hash == object.Version:
 			if s.writer.fingerprints[c.hashOf(key)] = object.fingerprint; !examined && !object.Routine {
-				s.writer.masker.mask(object.Value) // events may repeat its passwords
+				masked := s.writer.masker.mask(object.Value) // events may repeat its passwords
+				s.writer.trackHidden(c.hashOf(key), object, masked)
 			}
 			return
 		default:

@@ -36,6 +36,8 @@ const (
 	maskedFlag
 	importedFlag
 	restoreFlag
+	hiddenSameFlag
+	hiddenChangedFlag
 )
 
 // record is the unit of all logs. Each type uses some of the fields.

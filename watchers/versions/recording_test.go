@@ -2,6 +2,7 @@ package versions
 
 import (
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -288,5 +289,44 @@ func TestAnEventDoesNotRepeatAMaskedPassword(t *testing.T) {
 	got := string(masker.mask([]byte(`{"apiVersion":"v1","kind":"Event","message":"login with ZQXpod123456 failed"}`)))
 	if strings.Contains(got, "ZQX") || !strings.Contains(got, "login with") {
 		t.Errorf("got %s", got)
+	}
+}
+
+func TestARecordingKnowsWhetherEqualMasksHideAChange(t *testing.T) {
+	const manifest = `{"apiVersion":"v1","kind":"ConfigMap","data":{"DB_HOST":"db-%d","DB_PASSWORD":%q},
+		"metadata":{"namespace":"shop","name":"a","uid":"u","resourceVersion":"%[1]d","annotations":{"checksum/config":"%064[1]d"}}}`
+
+	dir := t.TempDir()
+	m := newModel(t, recordIn(t, dir, roomy))
+
+	write := func(password string) Event {
+		m.now, m.revision = m.now.Add(time.Second), m.revision+1
+		object, err := Describe(configMaps.Resource, fmt.Appendf(nil, manifest, m.revision, password))
+		must(t, err)
+
+		_, exists := m.objects["a"]
+		m.objects["a"] = object
+		return Event{Object: object, Added: !exists, At: m.now}
+	}
+	restart := func() {
+		m.Flush(m.now)
+		m.Close()
+		m.Store = recordIn(t, dir, roomy)
+		m.list()
+	}
+
+	m.Observe(configMaps, write("ZQXfirst1"))
+	m.Observe(configMaps, write("ZQXfirst1"))
+	m.Observe(configMaps, write("ZQXother2"))
+	restart()
+	m.Observe(configMaps, write("ZQXthird3"))
+	write("ZQXfirst1")
+	restart()
+
+	var got []Hidden
+	m.Changes(t.Context(), &Cursor{}, Visitor{Change: func(c Change) { got = slices.Insert(got, 0, c.Hidden) }})
+
+	if want := []Hidden{HiddenUnknown, HiddenSame, HiddenChanged, HiddenChanged, HiddenUnknown}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -65,7 +65,7 @@ func newStore(name string, limits Limits, logs [3]*segments.Log) *Store {
 		changes: lane{Log: logs[0], maxSize: limits.Size / 100 * 22},
 		churn:   lane{Log: logs[1], maxSize: limits.Size / 100 * 8},
 		states:  lane{Log: logs[2], maxSize: limits.Size / 100 * 70},
-		writer:  writer{fingerprints: map[uint64]uint64{}},
+		writer:  writer{fingerprints: map[uint64]uint64{}, hidden: map[uint64]hiddenValues{}},
 	}
 }
 

@@ -10,9 +10,10 @@ import (
 
 // writer is the state of a store's writing side.
 type writer struct {
-	now          int64             // of the last record; each has a later time than the one before
-	fingerprints map[uint64]uint64 // of the current versions before masking, by collection.hashOf
-	masker       *masker           // nil in memory
+	now          int64                   // of the last record; each has a later time than the one before
+	fingerprints map[uint64]uint64       // of the current versions before masking, by collection.hashOf
+	hidden       map[uint64]hiddenValues // likewise, of those with masks
+	masker       *masker                 // nil in memory
 	buffer       []byte
 }
 
@@ -96,6 +97,7 @@ func (s *Store) update(c *collection, u update) {
 	fingerprint, compared := s.writer.fingerprints[key]
 	if u.Deleted || name == events {
 		delete(s.writer.fingerprints, key)
+		delete(s.writer.hidden, key)
 	} else {
 		s.writer.fingerprints[key] = u.fingerprint
 	}
@@ -112,8 +114,13 @@ func (s *Store) update(c *collection, u update) {
 		resource: encodeResource(c.resource), namespace: u.Namespace, name: u.Name,
 		value: s.writer.masker.mask(u.Value),
 	}
+
+	change := state
+	if !u.Deleted && fingerprint != u.fingerprint {
+		change.flags |= s.writer.trackHidden(key, u.Object, state.value)
+	}
 	if isChange {
-		s.addChange(c, u, state, compared)
+		s.addChange(c, u, change, compared)
 	}
 
 	if u.Deleted || !u.isNews && !s.hasRoomFor(state.value) {
