@@ -39,6 +39,7 @@ type dialog struct {
 	complete []string              // completions of the text in the field
 	prepared pane.Prepared
 	list     checklist
+	detail   detailRows
 	heed     attention
 	ahead    []tea.KeyPressMsg // typed before the input could be
 	reads    bool              // its present value is being read

@@ -69,9 +69,7 @@ func (d *dialog) text(m *Model, width int) (body, foot []line) {
 			if len(d.prepared.Detail) > 0 {
 				body = append(body, line{})
 			}
-			for _, spans := range d.prepared.Detail {
-				body = append(body, line{spans: spans})
-			}
+			body = append(body, d.detail.layOut(d.prepared.Detail, width)...)
 		}
 		if d.prepared.Denied != "" {
 			body = append(body, wrap(d.prepared.Denied, width, theme.Bad)...)

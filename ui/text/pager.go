@@ -19,6 +19,7 @@ type pager struct {
 	th     *theme.Theme
 	empty  safe.Text // shown if there are no lines
 	wrap   bool
+	isDiff bool // see [View.SetDiff]
 	top    int  // the first visible line
 	sub    int  // if wrapped: the first visible row of that line
 	x      int  // if not wrapped: number of cells scrolled out at the left
@@ -223,6 +224,9 @@ func (p *pager) draw(a draw.Area, matches func(i int, line []draw.Span) []match)
 			}
 			if k > 0 {
 				x = indent(line, p.w)
+			}
+			if x > 0 && p.isDiff {
+				a.Text(0, y, theme.Dim, safe.Lit(continuation))
 			}
 			p.spans = cut(p.spans[:0], line, p.starts[k], to, ms)
 			a.Spans(x, y, a.W()-x, p.spans)

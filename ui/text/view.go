@@ -40,6 +40,9 @@ func NewView(th *theme.Theme) *View {
 func (v *View) count() int { return max(len(v.lines), len(v.texts)) }
 
 func (v *View) line(i int) []draw.Span {
+	if v.isDiff && v.wrap && v.w > 0 && v.s.find == nil {
+		return fitDiffLine(v.lines[i], v.w)
+	}
 	if v.paint == nil {
 		return v.lines[i]
 	}
@@ -88,11 +91,23 @@ func (v *View) Top() { v.moved(); v.top, v.sub = 0, 0 }
 // Bottom goes to the end, with the last line at the bottom of the screen.
 func (v *View) Bottom() { v.moved(); v.top, v.sub = v.end() }
 
-// Left scrolls a third of the width to the left, unless wrapped.
-func (v *View) Left() { v.moved(); v.pager.Left() }
+// Left scrolls a third of the width to the left, unless wrapped. At the left edge, a diff is wrapped again.
+func (v *View) Left() {
+	v.moved()
+	if v.isDiff && v.x == 0 {
+		v.pager.SetWrap(true)
+	}
+	v.pager.Left()
+}
 
-// Right scrolls a third of the width to the right, unless wrapped.
-func (v *View) Right() { v.moved(); v.pager.Right() }
+// Right scrolls a third of the width to the right, unless wrapped. A diff first shows its whole lines.
+func (v *View) Right() {
+	v.moved()
+	v.pager.Right()
+	if v.isDiff {
+		v.pager.SetWrap(false)
+	}
+}
 
 // Position returns the numbers of the first and the last visible line, from 1, and the number of lines, at the time of
 // the last Draw.

@@ -13,14 +13,12 @@ import (
 	"fathom/actions"
 	kubeactions "fathom/actions/kube"
 	"fathom/cluster"
-	"fathom/internal/diff/edits"
 	"fathom/internal/drafts"
 	"fathom/internal/editable"
 	"fathom/internal/figure"
 	"fathom/internal/yamltext"
 	"fathom/keymap"
 	"fathom/theme"
-	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/document"
@@ -221,7 +219,7 @@ func changeView() views.View {
 
 // newChange shows one change of the past: who did what, and what is different since.
 func newChange(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	return document.New(env, r, ChangeLine, func(ctx context.Context, _ string) (document.Page, error) {
+	return document.NewDiff(env, r, document.YAMLLine, func(ctx context.Context, _ string) (document.Page, error) {
 		all, err := env.Runner.Since(ctx, r.Object.UID)
 		if err != nil {
 			return document.Page{}, err
@@ -264,50 +262,6 @@ func describeChange(env *views.Env, p *pastRow) (document.Page, error) {
 	return document.Page{Text: b.String()}, nil
 }
 
-// EditLines returns edits as text: each field with its old and its new value. [ChangeLine] colours it.
-func EditLines(all []edits.Edit) string {
-	var b strings.Builder
-	for _, e := range all {
-		fmt.Fprintf(&b, "\n%s\n%s%s", e.Field(), valueLines("- ", e.Was), valueLines("+ ", e.Is))
-	}
-	return b.String()
-}
-
-// valueLines returns a value as lines of YAML with a prefix, or nothing if there is none.
-func valueLines(prefix string, v any) string {
-	switch v := v.(type) {
-	case nil:
-		return ""
-	case map[string]any:
-		if text, err := yamltext.Marshal(v); err == nil {
-			return eachLine(prefix, string(text))
-		}
-	case string:
-		return eachLine(prefix, v)
-	}
-	text, err := json.Marshal(v)
-	if err != nil {
-		return ""
-	}
-	return eachLine(prefix, string(text))
-}
-
 func eachLine(prefix, text string) string {
 	return prefix + strings.ReplaceAll(strings.TrimSuffix(text, "\n"), "\n", "\n"+prefix) + "\n"
-}
-
-// ChangeLine colours a line of a difference.
-func ChangeLine(s string) []draw.Span {
-	spans := document.YAMLLine(s)
-	style := theme.Good
-	switch {
-	case strings.HasPrefix(s, "- "):
-		style = theme.Bad
-	case !strings.HasPrefix(s, "+ "):
-		return spans
-	}
-	for i := range spans {
-		spans[i].Style = style
-	}
-	return spans
 }

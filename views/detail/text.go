@@ -13,15 +13,16 @@ import (
 	"fathom/ui/pane"
 	"fathom/ui/text"
 	"fathom/views"
+	"fathom/views/document"
 	"fathom/views/list"
 )
 
 // Text shows a text about the selected row, next to the rows or below them.
 type Text struct {
 	View    *text.View
-	paint   func(line string) []draw.Span
-	ID      string // of the row that is shown; empty if there is none
-	Wanted  bool   // there is space for it
+	paint   func(line string) []draw.Span // nil for a diff
+	ID      string                        // of the row that is shown; empty if there is none
+	Wanted  bool                          // there is space for it
 	Reading bool
 	Reads   views.Reads
 	From    int // width from which on it is next to the rows; 0 means [Wide]
@@ -31,11 +32,15 @@ type Text struct {
 type Read struct {
 	id    string
 	lines []string
+	diff  [][]draw.Span // instead of lines
 }
 
 func NewText(env *views.Env, paint func(string) []draw.Span) Text {
 	return Text{View: text.NewView(env.Theme), paint: paint}
 }
+
+// NewDiff returns a text that is a diff.
+func NewDiff(env *views.Env) Text { return NewText(env, nil) }
 
 // Look reads the text about the selected row, if there is space for it. It runs one read at a time, so that moving quickly does not send
 // a request for every row.
@@ -44,7 +49,14 @@ func (v *Text) Look(env *views.Env, p pane.Pane, id string, read func(context.Co
 		return nil
 	}
 	v.Reading = true
-	failed := func(err error) tea.Msg { return Read{id, strings.Split("# "+err.Error(), "\n")} }
+	isDiff := v.paint == nil
+	done := func(lines []string) tea.Msg {
+		if isDiff {
+			return Read{id: id, diff: document.PaintDiff(lines...)}
+		}
+		return Read{id: id, lines: lines}
+	}
+	failed := func(err error) tea.Msg { return done(strings.Split("# "+err.Error(), "\n")) }
 	return env.Go(views.Job{What: "loading the preview", For: p, Reads: &v.Reads, Late: failed}, func(ctx context.Context) tea.Msg {
 		lines, err := read(ctx)
 		if late := env.Overdue(ctx); late != nil && err == nil {
@@ -53,13 +65,17 @@ func (v *Text) Look(env *views.Env, p pane.Pane, id string, read func(context.Co
 		if err != nil {
 			return failed(err)
 		}
-		return Read{id, lines}
+		return done(lines)
 	})
 }
 
 // Take shows the text if its row is still selected.
 func (v *Text) Take(m Read, id string) {
-	if v.Reading = false; m.id == id {
+	switch v.Reading = false; {
+	case m.id != id:
+	case v.paint == nil:
+		v.ShowDiff(id, m.diff)
+	default:
 		v.Show(id, m.lines)
 	}
 }
@@ -75,6 +91,15 @@ func (v *Text) Show(id string, lines []string) {
 	if v.ID != id {
 		v.ID = id
 		v.View.SetText(lines, v.paint)
+		v.View.Top()
+	}
+}
+
+// ShowDiff is [Text.Show] for the result of [document.PaintDiff].
+func (v *Text) ShowDiff(id string, diff [][]draw.Span) {
+	if v.ID != id {
+		v.ID = id
+		v.View.SetDiff(diff)
 		v.View.Top()
 	}
 }

@@ -1,6 +1,7 @@
 package document
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
@@ -9,6 +10,9 @@ import (
 	"fathom/internal/safe"
 	"fathom/theme"
 	"fathom/ui/draw"
+	"fathom/ui/pane"
+	"fathom/ui/text"
+	"fathom/views"
 	"fathom/watchers/etcd/codec"
 )
 
@@ -51,24 +55,28 @@ func DiffLines(d codec.Difference, most int) []string {
 }
 
 // DialogDiff returns a comparison in colours, of limited length, for a dialog.
-func DialogDiff(d codec.Difference) (out [][]draw.Span) {
+func DialogDiff(d codec.Difference) [][]draw.Span {
 	const most = 5000
-	for _, l := range DiffLines(d, most) {
-		out = append(out, DiffSpans(l))
-	}
-	return out
+	return PaintDiff(DiffLines(d, most)...)
 }
 
-// DiffSpans colours a line of a diff.
+// PaintDiff is [text.PaintDiff] in the usual colours.
+func PaintDiff(lines ...string) [][]draw.Span { return text.PaintDiff(lines, DiffSpans) }
+
+// NewDiff returns a document whose text is or contains a diff. paint is for the lines that are neither removed nor added.
+func NewDiff(env *views.Env, r pane.Ref, paint func(string) []draw.Span, read func(context.Context, string) (Page, error)) *Document {
+	d := New(env, r, paint, read)
+	d.isDiff = true
+
+	return d
+}
+
+// DiffSpans colours a heading, a comment or an unchanged line of a diff.
 func DiffSpans(s string) []draw.Span {
 	style := theme.Default
 	switch {
 	case strings.HasPrefix(s, "+++ "), strings.HasPrefix(s, "--- "):
 		style = theme.Strong
-	case strings.HasPrefix(s, "+"):
-		style = theme.Good
-	case strings.HasPrefix(s, "-"):
-		style = theme.Bad
 	case strings.HasPrefix(s, "@@"):
 		style = theme.Info
 	case strings.HasPrefix(s, "#"):

@@ -36,6 +36,7 @@ type Document struct {
 	reads     views.Reads
 	read      func(ctx context.Context, reveal string) (Page, error)
 	paint     func(line string) []draw.Span
+	isDiff    bool
 	lines     lines
 	At        time.Time // when the text was read; zero if it has not been
 	err       error
@@ -101,6 +102,7 @@ type docRead struct {
 type lines struct {
 	text string
 	each []string
+	diff [][]draw.Span // the painted lines of a diff
 }
 
 func New(env *views.Env, r pane.Ref, paint func(string) []draw.Span, read func(context.Context, string) (Page, error)) *Document {
@@ -182,8 +184,11 @@ func (d *Document) Refresh() tea.Cmd {
 		if err != nil {
 			return docRead{seq: seq, err: err}
 		}
-		r := docRead{names: p.Names, value: p.Value, at: p.At, lines: lines{p.Text, d.split(p.Text)}, seq: seq, reveal: reveal, version: p.Version, beside: p.Beside}
+		r := docRead{names: p.Names, value: p.Value, at: p.At, lines: lines{text: p.Text, each: d.split(p.Text)}, seq: seq, reveal: reveal, version: p.Version, beside: p.Beside}
 		r.gaps = p.Gaps
+		if d.isDiff {
+			r.lines.diff = text.PaintDiff(r.lines.each, d.paint)
+		}
 		if p.All {
 			r.names = append([]string{mask.AllData}, r.names...)
 		}
@@ -291,6 +296,10 @@ func (d *Document) searchOn() tea.Cmd {
 
 func (d *Document) show(l lines) {
 	d.lines = l
+	if d.isDiff {
+		d.view.SetDiff(l.diff)
+		return
+	}
 	paint := d.paint
 	if d.Revealed != "" {
 		paint = revealedLine

@@ -8,10 +8,11 @@ import (
 	"fathom/internal/safe"
 	"fathom/theme"
 	"fathom/ui/draw"
+	"fathom/ui/text"
 )
 
 // MaxLineCells limits the length of a line in a document, because a value of a megabyte can be a single line.
-const MaxLineCells = 16 << 10
+const MaxLineCells = text.MaxLineCells
 
 // YAMLLine colours a line of YAML as sigs.k8s.io/yaml writes it. A general syntax highlighter would slow down every start.
 func YAMLLine(s string) []draw.Span { return yamlSpans(s, safe.Bounded) }

@@ -199,7 +199,7 @@ func DiffView() views.View {
 // newDiff returns the pane that compares a key at two revisions.
 func newDiff(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	reader := KeyReader(env)
-	d := document.New(env, r, document.DiffSpans, func(ctx context.Context, _ string) (document.Page, error) {
+	d := document.NewDiff(env, r, document.DiffSpans, func(ctx context.Context, _ string) (document.Page, error) {
 		s, err := ReadStates(ctx, reader, r.Object.Key, r.Object.Revision, r.Object.Base)
 		if err != nil {
 			return document.Page{}, err

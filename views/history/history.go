@@ -75,7 +75,7 @@ func newHistory(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &historyPane{past: first, board: feed.NewStaticSource(env.Group), beside: detail.NewText(env, document.DiffSpans)}
+	p := &historyPane{past: first, board: feed.NewStaticSource(env.Group), beside: detail.NewDiff(env)}
 	p.beside.From = 160 // the description of a change needs the width
 	scope := r.Object.Key
 	if r.Object.Name != "" {
@@ -232,7 +232,7 @@ func (p *historyPane) Do(in keymap.Intent) tea.Cmd {
 	if in == keymap.Enter {
 		return p.Pane.Do(in)
 	}
-	if p.fullDiff && views.Move(p.beside.View, in) {
+	if p.fullDiff && document.Scroll(p.beside.View, in) {
 		return nil
 	}
 	return tea.Batch(p.Pane.Do(in), p.more())

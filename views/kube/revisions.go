@@ -30,6 +30,7 @@ import (
 	"fathom/views/activity"
 	"fathom/views/document"
 	"fathom/views/list"
+	"fathom/watchers/etcd/codec"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -157,7 +158,7 @@ func RevisionView() views.View {
 
 // newRevision shows field by field what going back to a revision changes.
 func newRevision(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	return document.New(env, r, activity.ChangeLine, func(ctx context.Context, _ string) (document.Page, error) {
+	return document.NewDiff(env, r, document.YAMLLine, func(ctx context.Context, _ string) (document.Page, error) {
 		now, err := FetchObject(ctx, env.Hub, r.Object)
 		if err != nil {
 			return document.Page{}, err
@@ -173,8 +174,9 @@ func newRevision(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		if rows[i].(*revisionRow).current {
 			return document.Page{Text: fmt.Sprintf("Revision %d is the current revision.", r.Object.Revision)}, nil
 		}
+		options := mask.Options{Err: ctx.Err, Tag: codec.NewTag()}
 		masked := func(template map[string]any) map[string]any {
-			o, _ := mask.Object(rollouts.WithTemplate(r.Object.Kind, template), mask.Options{Err: ctx.Err})
+			o, _ := mask.Object(rollouts.WithTemplate(r.Object.Kind, template), options)
 			return o.(map[string]any)
 		}
 		diff := edits.Between(masked(rollouts.PodTemplate(now.Object)), masked(rows[i].(*revisionRow).Template))

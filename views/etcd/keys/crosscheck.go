@@ -34,7 +34,7 @@ func newCrossCheck(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		return nil, errors.New("no object to compare: select one in its list or in :keys and press V")
 	}
 	p := &crossCheck{}
-	p.Document = document.New(env, r, crossLine, func(ctx context.Context, _ string) (document.Page, error) {
+	p.Document = document.NewDiff(env, r, crossLine, func(ctx context.Context, _ string) (document.Page, error) {
 		c, err := reader.CrossCheck(ctx, k, r.Object.Key)
 		if errors.Is(err, keys.ErrNoKey) && r.Object.OtherKey != "" {
 			c, err = reader.CrossCheck(ctx, k, r.Object.OtherKey)
@@ -103,13 +103,13 @@ func fieldValue(v any) string {
 	return s
 }
 
-// crossLine colours a line of the list or of the diff.
+// crossLine colours a line of the list, or an unchanged one of the diff.
 func crossLine(s string) []draw.Span {
 	switch {
 	case strings.HasPrefix(s, "Differs:"):
 		return []draw.Span{{Text: safe.Bounded(s, document.MaxLineCells), Style: theme.Warn}}
-	case s == "" || strings.HasPrefix(s, "+") || strings.HasPrefix(s, "-"):
-		return document.DiffSpans(s)
+	case s == "":
+		return nil
 	case s[0] == ' ':
 		return append([]draw.Span{{Text: safe.Lit(" ")}}, document.YAMLLine(s[1:])...)
 	}

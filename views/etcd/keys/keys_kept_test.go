@@ -96,7 +96,10 @@ func TestEditedTextOutlivesAConflict(t *testing.T) {
 		}
 		detail := ""
 		for _, l := range c.Prepare(c.Value).Detail {
-			detail += l[0].Text.String() + "\n"
+			for _, span := range l {
+				detail += span.Text.String()
+			}
+			detail += "\n"
 		}
 		if !strings.Contains(detail, "-b: theirs\n") || !strings.Contains(detail, "+a: mine\n") {
 			t.Errorf("the difference is not against what is stored now:\n%s", detail)

@@ -85,7 +85,7 @@ func WatchView() views.View {
 
 func newKeyWatch(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	reader := keys.NewReader(env.Cluster.Etcd())
-	p := &keyWatch{keys: reader, last: &keys.WatchSnapshot{}, board: feed.NewStaticSource(env.Group), beside: detail.NewText(env, document.DiffSpans)}
+	p := &keyWatch{keys: reader, last: &keys.WatchSnapshot{}, board: feed.NewStaticSource(env.Group), beside: detail.NewDiff(env)}
 	p.notes.keys, p.notes.wanted = reader, make(chan onScreen, 1)
 	var err error
 	p.prefix = r.Object.Key == "" || strings.HasSuffix(r.Object.Key, codec.Separator)
@@ -103,7 +103,6 @@ func newKeyWatch(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		},
 	})
 	p.Table.FollowTop(func() int { return 0 })
-	p.beside.View.SetWrap(true)
 	return p, err
 }
 
@@ -337,9 +336,9 @@ func (p *keyWatch) Draw(a draw.Area, focused bool) {
 		title = safe.Bounded(fmt.Sprintf("%s at %d", e.Key, e.Revision), max(v.W-4, 1))
 	}
 	if e.Gap != "" {
-		p.beside.Show(e.ID(), []string{"# " + e.Gap})
+		p.beside.ShowDiff(e.ID(), document.PaintDiff("# "+e.Gap))
 	} else if n := e.note.Load(); n != nil && n.lines != nil {
-		p.beside.Show(e.ID(), n.lines)
+		p.beside.ShowDiff(e.ID(), n.lines)
 	}
 	p.beside.Draw(body, p.Env.Theme, t, v, title, e.ID())
 }

@@ -4,7 +4,9 @@ import (
 	"context"
 	"sync/atomic"
 
+	"fathom/ui/draw"
 	"fathom/views"
+	"fathom/views/document"
 	etcdviews "fathom/views/etcd"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/etcd/keys"
@@ -14,8 +16,8 @@ import (
 // changeNote is what the decoded value of a change says.
 type changeNote struct {
 	by             codec.Writer
-	removed, added int      // number of lines; negative if unknown
-	lines          []string // the diff; only for the selected change
+	removed, added int           // number of lines; negative if unknown
+	lines          [][]draw.Span // the diff; only for the selected change
 }
 
 // changeNotes decodes and compares the values of visible changes in its own goroutine.
@@ -99,7 +101,7 @@ func (n *changeNotes) make(ctx context.Context, e *keys.Event, compare bool) *ch
 		defer cancel()
 		var err error
 		if s, err = etcdviews.ReadStates(ctx, n.keys, e.Key, e.Revision, 0); err != nil {
-			note.lines = []string{"# " + err.Error()}
+			note.lines = document.PaintDiff("# " + err.Error())
 			return note
 		}
 	default:
@@ -109,8 +111,8 @@ func (n *changeNotes) make(ctx context.Context, e *keys.Event, compare bool) *ch
 		note.removed, note.added = s.Diff.Removed, s.Diff.Added
 	}
 	if compare {
-		if note.lines = s.Lines(); len(note.lines) == 0 {
-			note.lines = []string{"# No differences."}
+		if note.lines = document.PaintDiff(s.Lines()...); len(note.lines) == 0 {
+			note.lines = document.PaintDiff("# No differences.")
 		}
 	}
 	return note

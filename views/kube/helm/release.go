@@ -49,7 +49,7 @@ func newRelease(text func(*helm.Release) string) func(*views.Env, pane.Ref) (pan
 func newReleaseDiff(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	name, revision, _ := helm.ParseSecretName(r.Object.Name)
 	base := pane.Object{GVR: r.Object.GVR, Kind: r.Object.Kind, Namespace: r.Object.Namespace, Name: helm.SecretName(name, int(r.Object.Base))}
-	d := document.New(env, r, document.DiffSpans, func(ctx context.Context, _ string) (document.Page, error) {
+	d := document.NewDiff(env, r, document.DiffSpans, func(ctx context.Context, _ string) (document.Page, error) {
 		after, err := readRelease(ctx, env.Hub, r.Object)
 		if err != nil {
 			return document.Page{}, err
@@ -60,7 +60,7 @@ func newReleaseDiff(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		}
 		tag := codec.NewTag()
 		helm.Mask(mask.Options{Err: ctx.Err, Tag: tag}, before, after)
-		diff := codec.DiffTagged(before.Text(), after.Text())
+		diff := codec.DiffTagged(before.TextForDiff(), after.TextForDiff())
 		if diff.Added+diff.Removed == 0 {
 			return document.Page{Text: "# Both revisions have the same chart, values and manifests.\n"}, nil
 		}

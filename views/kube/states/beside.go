@@ -9,7 +9,6 @@ import (
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/draw"
-	"fathom/views"
 	"fathom/views/detail"
 	"fathom/views/document"
 	"fathom/views/list"
@@ -26,8 +25,8 @@ type beside[R feed.Row] struct {
 	whole bool // only the text is shown, and the keys move in it
 }
 
-func newBeside[R feed.Row](env *views.Env, title string, paint func(string) []draw.Span) *beside[R] {
-	p := &beside[R]{text: detail.NewText(env, paint), title: title}
+func newBeside[R feed.Row](title string, text detail.Text) *beside[R] {
+	p := &beside[R]{text: text, title: title}
 	p.text.From = 160 // the rows need about 90 cells
 	return p
 }
@@ -62,7 +61,7 @@ func (p *beside[R]) Do(in keymap.Intent) tea.Cmd {
 	switch {
 	case in == keymap.Enter && p.Row() != nil:
 		p.whole = !p.whole
-	case !p.whole || !views.Move(p.text.View, in):
+	case !p.whole || !document.Scroll(p.text.View, in):
 		return p.Pane.Do(in)
 	}
 	return nil

@@ -17,6 +17,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/detail"
 	"fathom/views/document"
 	"fathom/views/kube"
 	"fathom/views/list"
@@ -80,7 +81,7 @@ func (p *deleted) Follow() tea.Cmd {
 
 func newDeleted(env *views.Env, r pane.Ref) (_ pane.Pane, err error) {
 	type R = *stored.Deleted
-	p := &deleted{beside: newBeside[R](env, "before deletion", document.YAMLLine), users: kube.NewAuthors(env)}
+	p := &deleted{beside: newBeside[R]("before deletion", detail.NewText(env, document.YAMLLine)), users: kube.NewAuthors(env)}
 	user, candidates := p.users.Columns()
 	p.read, p.note = lastVersion, func() (string, theme.Style) { return p.foldNote() + p.since(), theme.Dim }
 	p.Pane, err = list.New(env, r, list.Spec{

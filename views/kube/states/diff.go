@@ -24,6 +24,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/views/detail"
 	"fathom/views/document"
 	"fathom/views/kube"
 	"fathom/views/list"
@@ -110,7 +111,7 @@ func byKind(a, b feed.Row) int {
 
 func newDiff(env *views.Env, r pane.Ref) (_ pane.Pane, err error) {
 	type R = *compare.Difference
-	p := &Diff{beside: newBeside[R](env, "diff", document.DiffSpans), board: feed.NewStaticSource(env.Group), stop: func() {}}
+	p := &Diff{beside: newBeside[R]("diff", detail.NewDiff(env)), board: feed.NewStaticSource(env.Group), stop: func() {}}
 	p.read, p.note = p.lines, p.summary
 	spec := list.Spec{
 		One: "difference", Rows: p.board.Open, Order: byKind,

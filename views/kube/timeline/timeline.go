@@ -97,7 +97,7 @@ func newTimeline(env *views.Env, ref pane.Ref) (pane.Pane, error) {
 		board:   newBoard(env.Group, parsed.fault),
 		shown:   &timeline.Timeline{},
 		seeking: !parsed.fault.IsZero(),
-		diff:    detail.NewText(env, document.DiffSpans),
+		diff:    detail.NewDiff(env),
 	}
 	p.diff.From = sideBySideWidth
 	p.query, p.subject = queryOf(ref, parsed)
@@ -289,7 +289,7 @@ func (p *timelinePane) Do(intent keymap.Intent) tea.Cmd {
 		})
 	case intent == keymap.Enter:
 		return p.toggleFullDiff()
-	case p.fullDiff && views.Move(p.diff.View, intent):
+	case p.fullDiff && document.Scroll(p.diff.View, intent):
 		return nil
 	}
 
