@@ -10,6 +10,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -56,19 +57,51 @@ type Window struct {
 // Span returns how far it looks back.
 func (w Window) Span() time.Duration { return time.Duration(w.Steps) * w.Step }
 
-// IndexOf returns the step of a sample. Some servers shift samples to round times.
+// IndexOf returns the step that is nearest to a sample, which may have been shifted. The last step takes no earlier sample.
 func (w Window) IndexOf(at model.Time) (index int, isInside bool) {
-	index = w.Steps - 1 - int(w.End.Sub(at.Time()).Round(w.Step)/w.Step)
+	age := w.End.Sub(at.Time())
+	if age > 0 {
+		age = max(age, w.Step)
+	}
+
+	index = w.Steps - 1 - int(age.Round(w.Step)/w.Step)
 	return index, index >= 0 && index < w.Steps
 }
 
-// Range evaluates an expression at the end of each step.
+// Range evaluates an expression at the end of each step. VictoriaMetrics and Thanos' query frontend shift the steps back to
+// round times, which leaves out the latest data. Their result gets one more sample, at the window's end.
 func (c *Client) Range(ctx context.Context, query string, w Window) (model.Matrix, error) {
 	data, err := get[struct{ Result model.Matrix }](ctx, c, "/api/v1/query_range", withLimits(url.Values{
 		"query": {query}, "start": {unix(w.End.Add(w.Step - w.Span()))}, "end": {unix(w.End)}, "step": {duration(w.Step)},
 	}))
 
-	return data.Result, err
+	isUnshifted := func(series *model.SampleStream) bool {
+		return len(series.Values) > 0 && w.End.Sub(series.Values[0].Timestamp.Time())%w.Step == 0
+	}
+	if err != nil || slices.ContainsFunc(data.Result, isUnshifted) {
+		return data.Result, err
+	}
+
+	latest, err := c.Query(ctx, query, w.End)
+	return appendSamples(data.Result, latest, w.End), err
+}
+
+func appendSamples(matrix model.Matrix, samples model.Vector, at time.Time) model.Matrix {
+	byLabels := make(map[model.Fingerprint]*model.SampleStream, len(matrix))
+	for _, series := range matrix {
+		byLabels[series.Metric.Fingerprint()] = series
+	}
+
+	for _, sample := range samples {
+		series := byLabels[sample.Metric.Fingerprint()]
+		if series == nil {
+			series = &model.SampleStream{Metric: sample.Metric}
+			matrix = append(matrix, series)
+		}
+		series.Values = append(series.Values, model.SamplePair{Timestamp: model.TimeFromUnix(at.Unix()), Value: sample.Value})
+	}
+
+	return matrix
 }
 
 func withLimits(parameters url.Values) url.Values {

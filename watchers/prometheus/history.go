@@ -124,8 +124,13 @@ func (c *Cluster) values(ctx context.Context, query string, w Window) ([]float64
 
 	values := slices.Repeat([]float64{math.NaN()}, w.Steps)
 	for _, sample := range series[0].Values {
-		if i, ok := w.IndexOf(sample.Timestamp); ok && !math.IsInf(float64(sample.Value), 0) {
-			values[i] = float64(sample.Value)
+		i, ok := w.IndexOf(sample.Timestamp)
+		if !ok || !isMeasure(sample.Value) {
+			continue
+		}
+
+		if value := float64(sample.Value); math.IsNaN(values[i]) || value > values[i] { // shifted samples can share a step
+			values[i] = value
 		}
 	}
 
