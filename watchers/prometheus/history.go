@@ -137,26 +137,34 @@ func (c *Cluster) values(ctx context.Context, query string, w Window) ([]float64
 	return values, nil
 }
 
+// The metrics of kube-state-metrics on containers, without their prefix.
 const (
-	restarts       = "kube_pod_container_status_restarts_total"
-	lastTerminated = "kube_pod_container_status_last_terminated_reason"
-	terminated     = "kube_pod_container_status_terminated_reason"
+	restarts       = "status_restarts_total"
+	lastTerminated = "status_last_terminated_reason"
+	terminated     = "status_terminated_reason"
+	resourceLimits = "resource_limits"
 )
 
+// overTime applies a range function to such a metric. Sidecars are reported among the init containers.
+func overTime(function string, state selector, metric string, over time.Duration) string {
+	regular, sidecars := state.of("kube_pod_container_"+metric), state.of("kube_pod_init_container_"+metric)
+	return fmt.Sprintf("(%[1]s(%[3]s[%[2]s]) or %[1]s(%[4]s[%[2]s]))", function, duration(over), regular, sidecars)
+}
+
 func highest(state selector, metric string, over time.Duration) string {
-	return perStateContainer(fmt.Sprintf("max_over_time(%s[%s])", state.of(metric), duration(over)))
+	return perStateContainer(overTime("max_over_time", state, metric, over))
 }
 
 // wasOOMKilled has a series for each container whose latest exit was an OOM kill. Old exporters have zeros for the other reasons.
 func wasOOMKilled(state selector, over time.Duration) string {
-	killed := state.with("reason", "=", "OOMKilled")
-	return "(" + highest(killed, lastTerminated, over) + ">0 or " + highest(killed, terminated, over) + ">0)"
+	killed := state.with("reason", "=~", "(?i)OOMKilled")
+	return "(" + overTime("max_over_time", killed, lastTerminated, over) + ">0 or " + overTime("max_over_time", killed, terminated, over) + ">0)"
 }
 
 // oomKills returns the steps in which such a container has appeared, or restarted again.
 func (c *Cluster) oomKills(ctx context.Context, state selector, w Window) (kills []time.Time, err error) {
 	over := max(gaugeWindow, w.Step)
-	containers, err := c.Range(ctx, highest(state, restarts, over)+" and "+wasOOMKilled(state, over), w)
+	containers, err := c.Range(ctx, highest(state, restarts, over)+" and "+perStateContainer(wasOOMKilled(state, over)), w)
 
 	for _, container := range containers {
 		before := model.SampleValue(-1)

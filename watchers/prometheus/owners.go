@@ -59,7 +59,7 @@ func OwnerOf(workload kinds.ObjectName) Owner {
 	}
 
 	whole := func(pattern string) *regexp.Regexp {
-		return regexp.MustCompile("^(" + strings.ToValidUTF8(pattern, "") + ")$")
+		return regexp.MustCompile("(?i)^(" + strings.ToValidUTF8(pattern, "") + ")$") // Azure may change the case of label values
 	}
 	return Owner{whole(podPattern(workload)), whole(controller)}
 }
