@@ -64,16 +64,15 @@ func (c *Cluster) History(ctx context.Context, of kinds.ObjectName, span time.Du
 	}
 
 	// The sum comes before the peak. Otherwise a rollout within a step would count the old and the new pods.
-	peakOfSum := func(function, metric string, over time.Duration) string {
-		sum := "sum(" + each(fmt.Sprintf("%s(%s[%s])", function, pods.usage.of(metric), duration(over))) + ")"
+	peakOf := func(sum string) string {
 		if window.Step == resolution {
 			return sum
 		}
 		return fmt.Sprintf("max_over_time(%s[%s:%s])", sum, duration(window.Step), duration(resolution))
 	}
 
-	h.Memory = read(peakOfSum("max_over_time", workingSet, max(gaugeWindow, resolution)))
-	h.MilliCPU = read("1000*" + peakOfSum("rate", cpuSeconds, rateWindow))
+	h.Memory = read(peakOf(concurrentMemory(pods.usage, each, max(gaugeWindow, resolution))))
+	h.MilliCPU = read("1000*" + peakOf("sum("+each(rateOf(pods.usage.of(cpuSeconds)))+")"))
 
 	if pods.state != nil {
 		h.Throttled = read("100*max(" + throttledShare(pods.usage, max(rateWindow, window.Step)) + ")")
@@ -83,6 +82,25 @@ func (c *Cluster) History(ctx context.Context, of kinds.ObjectName, span time.Du
 	}
 
 	return h, err
+}
+
+func rateOf(counter string) string { return "rate(" + counter + "[" + duration(rateWindow) + "])" }
+
+// concurrentMemory adds up the peaks of containers, so that no sample is skipped, but not those of a container and its
+// successor. It is the higher of two sums: without the containers that started in the interval, and without those that exited.
+func concurrentMemory(s selector, each func(string) string, interval time.Duration) string {
+	// With rarer scrapes, a running container can pass for exited. The first sum still has it.
+	const exitedAfter = 30 * time.Second
+
+	peaks := func(over time.Duration, modifier string) string {
+		return each("max_over_time(" + s.of(workingSet) + "[" + duration(over) + "]" + modifier + ")")
+	}
+
+	all, earlier := peaks(interval, ""), peaks(gaugeWindow, " offset "+duration(interval))
+	exited := earlier + " unless " + peaks(exitedAfter, "")
+
+	// The label keeps "or" from dropping the second sum.
+	return fmt.Sprintf(`max(label_replace(sum(%[1]s and %[2]s),"at","start","at","") or sum(%[1]s unless (%[3]s)))`, all, earlier, exited)
 }
 
 func throttledShare(s selector, over time.Duration) string {
