@@ -37,6 +37,7 @@ func TestBadResponsesGiveNoEvidence(t *testing.T) {
 		{403, `{"kind":"Status","status":"Failure","message":"no"}`, "forbidden: needs get on services/proxy"},
 		{422, `{"status":"error","error":"too many samples"}`, "too many samples"},
 		{200, `{"status":"success","data":{"result":[{"value":[1,"5000"]}]}}`, "5,000 series over 14d could overload"},
+		{200, `{"status":"success","data":{"result":[{"metric":{"samples":"60"},"value":[1,"700"]}]}}`, "700 series over 14d could overload"},
 	} {
 		c := serve(t, func(w http.ResponseWriter, _ *http.Request) { http.Error(w, tt.body, tt.code) })
 

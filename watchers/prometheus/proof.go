@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -193,15 +194,25 @@ func samplePods(ctx context.Context, reader watchers.Reader) ([]*kinds.PodRow, e
 	return pods[:min(len(pods), most)], nil
 }
 
-// mostSamples bounds the work of a query. It is the default of Prometheus' --query.max-samples.
-const mostSamples = 50_000_000
+// The bounds on a query. The server's memory grows with the series and their steps, and its CPU time with the samples.
+const (
+	mostSeriesDays = 17_362      // 1,240 series for 14 days
+	mostSamples    = 150_000_000 // those series at the 10 s of kube-prometheus-stack
+)
 
-// checkSize refuses a span in which the present series would have too many samples, at one every 30 s.
+// checkSize refuses a span in which the present series, at their present scrape interval, would exceed a bound.
 func (c *Cluster) checkSize(ctx context.Context, s selector, w Window) error {
-	count, err := c.Query(ctx, "count("+s.of(workingSet)+")", w.End)
-	if len(count) > 0 && float64(count[0].Value)*w.Span().Seconds()/30 > mostSamples {
-		return fmt.Errorf("not queried: %s series over %s could overload Prometheus", figure.Count(int(count[0].Value)), figure.Age(w.Span()))
+	groups, err := c.Query(ctx, fmt.Sprintf(`count_values("samples",count_over_time(%s[%s]))`, s.of(workingSet), duration(rateWindow)), w.End)
+
+	var series, samples float64
+	for _, group := range groups {
+		each, _ := strconv.ParseFloat(string(group.Metric["samples"]), 64)
+		series += float64(group.Value)
+		samples += float64(group.Value) * each * float64(w.Span()/rateWindow)
 	}
 
+	if series*w.Span().Hours()/24 > mostSeriesDays || samples > mostSamples {
+		return fmt.Errorf("not queried: %s series over %s could overload Prometheus", figure.Count(int(series)), figure.Age(w.Span()))
+	}
 	return err
 }
