@@ -30,20 +30,6 @@ func (r *Recommendation) changed() (requests, limits corev1.ResourceList) {
 	return requests, limits
 }
 
-func (r *Recommendation) resizedPod() *corev1.Pod {
-	pod := r.Workload.Pod.DeepCopy()
-	requests, limits := r.changed()
-
-	for _, container := range slices.Concat(pod.Spec.Containers, pod.Spec.InitContainers) {
-		if container.Name == r.Container { // the copy shares the maps, which defaulting has made
-			maps.Copy(container.Resources.Requests, requests)
-			maps.Copy(container.Resources.Limits, limits)
-		}
-	}
-
-	return pod
-}
-
 // Input returns the change as the action takes it: "app cpu=120m memory=1Gi/1Gi".
 func (r *Recommendation) Input() string {
 	requests, limits := r.changed()

@@ -9,10 +9,8 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	resourcehelper "k8s.io/component-helpers/resource"
 
 	"fathom/internal/figure"
-	"fathom/watchers/kinds"
 	"fathom/watchers/prometheus"
 	"fathom/watchers/scan"
 )
@@ -47,6 +45,7 @@ type Size struct {
 	Request, Limit       int64
 	Usage                int64 // the p95 of CPU, or the peak of memory, in the busiest pod
 	NewRequest, NewLimit int64
+	Freed                int64 // what all pods would request less after this change alone
 }
 
 // Recommendation is for one container of a workload.
@@ -58,34 +57,37 @@ type Recommendation struct {
 
 	Advice      Advice
 	CPU, Memory Size
+	Load        prometheus.CPULoad
 	Hours       int
 	Why         string
 }
 
-// Frees returns what all replicas would request less.
-func (r *Recommendation) Frees(s Size) int64 { return (s.Request - s.NewRequest) * r.Workload.Replicas }
-
 // Changes reports whether there is anything to apply.
 func (r *Recommendation) Changes() bool { return r.Advice != Keep && r.Advice != Skip }
+
+func (r *Recommendation) raises() bool { return r.Advice == Raise || r.Advice == Adjust }
 
 // Recommend returns first those that free most. Init containers that exit have none.
 func Recommend(workloads []*Workload, evidence []*prometheus.Evidence) (all []*Recommendation) {
 	for _, w := range workloads {
 		usages := usagesOf(w, evidence)
+		var raised []*Recommendation
 
-		for i, container := range slices.Concat(w.Pod.Spec.Containers, w.Pod.Spec.InitContainers) {
+		for i, container := range lastingContainers(w.Pod) {
 			r := &Recommendation{Workload: w, Container: container.Name, IsSidecar: i >= len(w.Pod.Spec.Containers)}
 			r.Object, r.Key = w.Name, w.Name.Kind+"/"+w.Name.Name+"/"+container.Name
 
-			if !r.IsSidecar || kinds.IsSidecar(&container) {
-				r.decide(container.Resources, usages[container.Name])
-				all = append(all, r)
+			r.decide(container.Resources, usages[container.Name], raised)
+			all = append(all, r)
+
+			if r.raises() {
+				raised = append(raised, r)
 			}
 		}
 	}
 
 	worth := func(r *Recommendation) int64 {
-		return map[Advice]int64{Keep: math.MinInt64 + 1, Skip: math.MinInt64}[r.Advice] + r.Frees(r.CPU) + r.Frees(r.Memory)/bytesPerMilliCPU
+		return map[Advice]int64{Keep: math.MinInt64 + 1, Skip: math.MinInt64}[r.Advice] + r.CPU.Freed + r.Memory.Freed/bytesPerMilliCPU
 	}
 	slices.SortFunc(all, func(a, b *Recommendation) int {
 		return cmp.Or(cmp.Compare(worth(b), worth(a)), cmp.Compare(a.Key, b.Key))
@@ -101,8 +103,10 @@ func sizeOf(request, limit int64, used float64) Size {
 	return Size{Request: request, Limit: limit, Usage: int64(math.Round(used)), NewRequest: request, NewLimit: limit}
 }
 
-func (r *Recommendation) decide(now corev1.ResourceRequirements, u usage) {
-	r.CPU = sizeOf(now.Requests.Cpu().MilliValue(), now.Limits.Cpu().MilliValue(), u.milliCPU())
+// decide takes the raises of the pod's other containers, which must fit together with this one's.
+func (r *Recommendation) decide(now corev1.ResourceRequirements, u usage, raised []*Recommendation) {
+	r.Load = u.load()
+	r.CPU = sizeOf(now.Requests.Cpu().MilliValue(), now.Limits.Cpu().MilliValue(), r.Load.P95)
 	r.Memory = sizeOf(now.Requests.Memory().Value(), now.Limits.Memory().Value(), u.highest(peakMemory))
 	r.Hours = u.hours()
 
@@ -113,44 +117,76 @@ func (r *Recommendation) decide(now corev1.ResourceRequirements, u usage) {
 		return
 	}
 
-	held := u.whyNotLower(r)
+	w, held, next := r.Workload, u.whyNotLower(r), *r
+	next.resize(u, held == "")
 
-	cpu := r.CPU.moved(max(leastMilliCPU, int64(math.Ceil(float64(r.CPU.Usage)*margin))), held == "")
-	memory := r.Memory.moved(max(leastMemory, int64(math.Ceil(float64(r.Memory.Usage)*margin/mebibyte))*mebibyte), held == "")
+	if slices.Contains(w.injected, r.Container) {
+		r.Why = fmt.Sprintf("not in the pod template: set %s where it is injected; %s", next.newRequests(), next.explain(held, len(u)))
+		return
+	}
 
-	cpu.raiseToRanges(corev1.ResourceCPU, r.Workload.Ranges)
-	memory.raiseToRanges(corev1.ResourceMemory, r.Workload.Ranges)
+	isCapped := next.countSavings()
+	next.Advice, next.Why = adviceOf(next.CPU, next.Memory), next.explain(held, len(u))
+	if isCapped {
+		next.Why = "an init container's request limits the saving; " + next.Why
+	}
 
-	next := *r
-	next.CPU, next.Memory, next.Advice = cpu, memory, adviceOf(cpu, memory)
-	next.Why = next.explain(held, len(u))
+	why := w.whyImpossible(&next)
+	if why == "" && next.raises() {
+		why = w.whyImpossible(append(slices.Clip(raised), &next)...)
+	}
 
-	if why := next.whyImpossible(); why != "" && next.Changes() {
-		r.Why = fmt.Sprintf("needs %s CPU and %s, which %s", figure.CPU(cpu.NewRequest), figure.Memory(memory.NewRequest), why)
+	if why != "" && next.Changes() {
+		r.Why = fmt.Sprintf("needs %s, which %s", next.newRequests(), why)
 	} else {
 		*r = next
 	}
 }
 
-// whyImpossible says why the new pods would never run, or returns "".
-func (r *Recommendation) whyImpossible() string {
-	w, resized := r.Workload, r.resizedPod()
-	needs := resourcehelper.PodRequests(resized, resourcehelper.PodResourcesOptions{})
-
-	isLargeEnough := func(node *kinds.NodeRow) bool {
-		return node.Allocatable.MilliCPU >= needs.Cpu().MilliValue() && node.Allocatable.Memory >= needs.Memory().Value()
-	}
-	if len(w.Nodes) > 0 && r.Advice != Lower && !slices.ContainsFunc(w.Nodes, isLargeEnough) {
-		return "exceeds the largest node"
-	}
-
-	return w.WhyRejected(w.Pod, resized, w.Replicas)
+func (r *Recommendation) newRequests() string {
+	return figure.CPU(r.CPU.NewRequest) + " CPU and " + figure.Memory(r.Memory.NewRequest)
 }
 
-func (s Size) moved(wanted int64, mayLower bool) Size {
-	if wanted > s.Request || mayLower && float64(wanted) <= float64(s.Request)*(1-leastSaving) {
-		s.NewRequest = wanted
+func (r *Recommendation) resize(u usage, mayLower bool) {
+	// A container can burst above its CPU request, so only steady load raises it. Any busy hour keeps it from falling.
+	withMargin := func(milliCPU float64) int64 { return max(leastMilliCPU, int64(math.Ceil(milliCPU*margin))) }
+	r.CPU = r.CPU.moved(withMargin(r.Load.P95), withMargin(max(r.Load.P95, r.Load.BusiestHour, r.Load.Current)), mayLower)
+
+	// Samples seldom catch the moment in which a container reaches its limit.
+	oomLimit, _ := u.oomKill(r.Workload, r.Container)
+	memory := max(leastMemory, int64(math.Ceil(float64(max(r.Memory.Usage, oomLimit))*margin/mebibyte))*mebibyte)
+	r.Memory = r.Memory.moved(memory, memory, mayLower)
+
+	r.CPU.raiseToRanges(corev1.ResourceCPU, r.Workload.Ranges)
+	r.Memory.raiseToRanges(corev1.ResourceMemory, r.Workload.Ranges)
+}
+
+// countSavings takes back a cut that frees nothing. It reports whether the pod frees less than the container.
+func (r *Recommendation) countSavings() (isCapped bool) {
+	count := func(s *Size, perPod int64) {
+		cut := s.Request - s.NewRequest
+		s.Freed, isCapped = perPod*r.Workload.Replicas, isCapped || perPod < cut
+
+		if cut > 0 && perPod == 0 {
+			s.NewRequest = s.Request
+		}
 	}
+
+	freed := r.Workload.freedPerPod(r)
+	count(&r.CPU, freed.MilliCPU)
+	count(&r.Memory, freed.Memory)
+
+	return isCapped
+}
+
+func (s Size) moved(raiseTo, lowerTo int64, mayLower bool) Size {
+	switch {
+	case raiseTo > s.Request:
+		s.NewRequest = raiseTo
+	case mayLower && float64(lowerTo) <= float64(s.Request)*(1-leastSaving):
+		s.NewRequest = lowerTo
+	}
+
 	if s.Limit > 0 {
 		s.NewLimit = max(s.Limit, s.NewRequest)
 	}
@@ -201,8 +237,13 @@ func (r *Recommendation) explain(held string, pods int) string {
 		parts = append(parts, held+", so nothing is lowered")
 	}
 
-	parts = append(parts, fmt.Sprintf("CPU p95 %s, memory peak %s in %s over %s",
-		figure.CPU(r.CPU.Usage), figure.Memory(r.Memory.Usage), figure.Plural(pods, "pod"), Span(r.Hours)))
+	cpu := func(milli float64) string { return figure.CPU(int64(milli)) }
+	load := fmt.Sprintf("CPU p95 %s, busiest hour %s, peak %s", cpu(r.Load.P95), cpu(r.Load.BusiestHour), cpu(r.Load.Peak))
+	if r.Load.Current > max(r.Load.P95, r.Load.BusiestHour) {
+		load += ", now " + cpu(r.Load.Current)
+	}
+
+	parts = append(parts, load, fmt.Sprintf("memory peak %s in %s over %s", figure.Memory(r.Memory.Usage), figure.Plural(pods, "pod"), Span(r.Hours)))
 
 	if r.CPU.NewLimit != r.CPU.Limit || r.Memory.NewLimit != r.Memory.Limit {
 		parts = append(parts, "the limit rises with the request")

@@ -28,7 +28,8 @@ func measured(pod string, from, to int, milliCPU, mebibytes float64) *prometheus
 	}
 
 	return &prometheus.Evidence{
-		Pod: pod, Container: "app", MilliCPU: milliCPU, PeakMemory: mebibytes * mebibyte, CPUHours: hours, MemoryHours: hours, RestartHours: hours,
+		Pod: pod, Container: "app", HasSettled: true, CPU: prometheus.CPULoad{P95: milliCPU, Peak: milliCPU},
+		PeakMemory: mebibytes * mebibyte, CPUHours: hours, MemoryHours: hours, RestartHours: hours,
 	}
 }
 
@@ -46,6 +47,14 @@ func TestRecommendationsDoNoHarm(t *testing.T) {
 	idle, full, unwatched := measured("db-0", 0, now, 100, 100), measured("db-0", 0, now, 800, 1000), measured("db-1", 0, now, 100, 100)
 	unwatched.RestartHours = prometheus.Hours{}
 
+	restless := measured("db-0", 0, now, 0, 100)
+	restless.HasSettled = false
+
+	young := func(load prometheus.CPULoad) *prometheus.Evidence {
+		e := measured("db-1", now-7, now, 0, 100)
+		e.CPU = load
+		return e
+	}
 	ranged := func(item string) Workload {
 		return Workload{Policies: schedule.Policies{Ranges: []*corev1.LimitRange{parse[corev1.LimitRange](t, "spec: {limits: ["+item+"]}")}}}
 	}
@@ -61,7 +70,13 @@ func TestRecommendationsDoNoHarm(t *testing.T) {
 		{recommend(t, Workload{}, measured("db-0", 0, 8*24, 100, 100)), "keep app: no usage in the last hour"},
 		{recommend(t, Workload{}, idle, unwatched), "keep app: OOM kills are unknown"},
 		{recommend(t, Workload{Running: []string{"db-0", "db-1"}}, idle), "keep app: no current usage of pod db-1"},
-		{recommend(t, Workload{OOMKilled: []string{"app"}}, idle), "keep app: OOM killed"},
+		{recommend(t, Workload{OOMKilled: map[string]int64{"app": 0}}, idle), "keep app: OOM killed"},
+		{recommend(t, Workload{OOMKilled: map[string]int64{"app": 1 << 30}}, idle), "raise app memory=1178Mi/1178Mi: OOM killed with a limit of 1"},
+		{recommend(t, Workload{OOMKilled: map[string]int64{"app": 512 << 20}}, idle), "keep app: OOM killed with a limit of 512Mi"},
+		{recommend(t, Workload{}, idle, young(prometheus.CPULoad{BusiestHour: 400})), "lower app cpu=460m "},
+		{recommend(t, Workload{}, idle, young(prometheus.CPULoad{Current: 600})), "lower app cpu=690m "},
+		{recommend(t, Workload{}, idle, young(prometheus.CPULoad{P95: 3000, BusiestHour: 3000})), "lower app memory=115Mi:"},
+		{recommend(t, Workload{}, restless), "keep app: exited within 15m of each start"},
 		{recommend(t, ranged("{type: Container, min: {cpu: 200m}, maxLimitRequestRatio: {memory: 2}}"), idle), "lower app cpu=200m memory=512Mi:"},
 		{recommend(t, ranged("{type: Pod, max: {memory: 2Gi}}"), full), "skip app: needs 1 CPU and 1.1Gi, which exceeds the max of LimitRange"},
 		{recommend(t, Workload{Policies: schedule.Policies{Quotas: []*corev1.ResourceQuota{quota}}}, full), "exceeds requests.memory of ResourceQuota"},

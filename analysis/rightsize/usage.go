@@ -1,16 +1,19 @@
 package rightsize
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
+	"fathom/internal/figure"
 	"fathom/watchers/prometheus"
 )
 
 const (
 	throttling = 0.01 // of the periods in one hour
 	negligible = 0.05 // of the hours with usage
-	shortLife  = 6    // hours
+	fullDay    = 24   // hours
 )
 
 // usage is the evidence on one container, in each pod that was measured or killed.
@@ -48,23 +51,50 @@ func (u usage) hours() int {
 	return min(cpu.Count(), memory.Count())
 }
 
-// milliCPU leaves out former pods with a short life, whose percentile is their startup, unless such pods are usual.
-func (u usage) milliCPU() float64 {
-	var lasting usage
-	var short prometheus.Hours
+// representative returns the pods whose percentile stands for the workload. That of a pod which has not seen a full day may
+// be its one busy hour, so such pods only count as far as they are needed to cover the time, the longest-lived first.
+func (u usage) representative() (pods usage) {
+	byLife := slices.SortedFunc(slices.Values(u), func(a, b *prometheus.Evidence) int {
+		return cmp.Or(b.CPUHours.Count()-a.CPUHours.Count(), cmp.Compare(b.CPU.P95, a.CPU.P95), cmp.Compare(a.Pod, b.Pod))
+	})
+
+	var covered prometheus.Hours
+	enough := (1 - negligible) * float64(u.hours())
+
+	for _, e := range byLife {
+		if e.CPUHours.Count() < fullDay && float64(covered.Count()) >= enough {
+			break
+		}
+		pods, covered = append(pods, e), covered.Union(e.CPUHours)
+	}
+
+	return pods
+}
+
+// load returns each figure of the pod in which it is highest, in whole millicores.
+func (u usage) load() prometheus.CPULoad {
+	type evidence = *prometheus.Evidence
+
+	return prometheus.CPULoad{
+		P95:         math.Round(u.representative().highest(func(e evidence) float64 { return e.CPU.P95 })),
+		BusiestHour: math.Round(u.highest(func(e evidence) float64 { return e.CPU.BusiestHour })),
+		Current:     math.Round(u.highest(func(e evidence) float64 { return e.CPU.Current })),
+		Peak:        math.Round(u.highest(func(e evidence) float64 { return e.CPU.Peak })),
+	}
+}
+
+// oomKill returns the highest memory limit that the container was killed with, or 0 if none is known. The template's limit
+// is no substitute: it would be raised again after each change.
+func (u usage) oomKill(w *Workload, container string) (limit int64, wasKilled bool) {
+	limit, wasKilled = w.OOMKilled[container]
 
 	for _, e := range u {
-		if e.CPUHours.Count() >= shortLife || e.CPUHours.HasLatest() {
-			lasting = append(lasting, e)
-		} else {
-			short = short.Union(e.CPUHours)
+		if e.OOMKilled {
+			limit, wasKilled = max(limit, cmp.Or(int64(e.OOMLimit), w.memoryLimits[podContainer{e.Pod, container}])), true
 		}
 	}
 
-	if float64(short.Count()) > negligible*float64(u.hours()) {
-		lasting = u
-	}
-	return lasting.highest(func(e *prometheus.Evidence) float64 { return e.MilliCPU })
+	return limit, wasKilled
 }
 
 // lacks reports whether a series is missing for much of a pod's life. Its first and last hour may be partial.
@@ -80,13 +110,16 @@ func (u usage) whyNotLower(r *Recommendation) string {
 	inAny := func(holds func(evidence) bool) bool { return slices.ContainsFunc(u, holds) }
 	isCurrent := func(e evidence) bool { return e.MemoryHours.HasLatest() && e.CPUHours.HasLatest() }
 
+	oomLimit, wasKilled := u.oomKill(r.Workload, r.Container)
 	throttled := u.highest(func(e evidence) float64 { return e.Throttled })
 	unmeasured := slices.IndexFunc(r.Workload.Running, func(pod string) bool {
 		return !inAny(func(e evidence) bool { return e.Pod == pod && isCurrent(e) })
 	})
 
 	switch {
-	case slices.Contains(r.Workload.OOMKilled, r.Container), inAny(func(e evidence) bool { return e.OOMKilled }):
+	case oomLimit > 0:
+		return "OOM killed with a limit of " + figure.Memory(oomLimit)
+	case wasKilled:
 		return "OOM killed"
 	case throttled >= throttling:
 		return fmt.Sprintf("CPU throttled up to %.0f%%", 100*throttled)
@@ -97,6 +130,8 @@ func (u usage) whyNotLower(r *Recommendation) string {
 	case inAny(func(e evidence) bool { return e.Restarted && !e.HasExit || lacks(e, e.RestartHours) }),
 		!inAny(func(e evidence) bool { return e.RestartHours.HasLatest() }):
 		return "OOM kills are unknown (kube-state-metrics)"
+	case slices.ContainsFunc(u.representative(), func(e evidence) bool { return !e.HasSettled }):
+		return "exited within " + figure.Age(prometheus.SettledAfter) + " of each start"
 	case r.CPU.Limit == 0:
 		return ""
 	case inAny(func(e evidence) bool { return lacks(e, e.ThrottleHours) }), !inAny(func(e evidence) bool { return e.ThrottleHours.HasLatest() }):

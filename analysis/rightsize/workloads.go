@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -25,18 +24,21 @@ type Workload struct {
 	Resource kinds.Resource
 	Name     kinds.ObjectName
 	UID      string
-	Replicas int64
-	Pod      *corev1.Pod // of its template, with defaults
+	Pod      *corev1.Pod // of its template, with defaults and what admission has added to its pods
+	schedule.Rollout
 	schedule.Policies
 	Nodes []*kinds.NodeRow // empty if they are unknown
 
-	Skipped   string   // why it gets no recommendation
-	OOMKilled []string // containers, as its present pods report
-	Running   []string // the pods that are old enough to have been scraped
+	Skipped   string           // why it gets no recommendation
+	OOMKilled map[string]int64 // containers and their memory limits, as its present pods report
+	Running   []string         // the pods that are old enough to have been scraped
+
+	injected     []string // the containers that the template lacks
+	memoryLimits map[podContainer]int64
 }
 
-// ReadWorkloads returns those of a namespace.
-func ReadWorkloads(ctx context.Context, r watchers.Reader, namespace string) ([]*Workload, error) {
+// ReadWorkloads returns those of a namespace, and the running containers that belong to none.
+func ReadWorkloads(ctx context.Context, r watchers.Reader, namespace string) ([]*Workload, Unsupported, error) {
 	in := func(gvr schema.GroupVersionResource) watchers.Query {
 		return watchers.Query{GVR: gvr, Namespace: namespace}
 	}
@@ -69,13 +71,22 @@ func ReadWorkloads(ctx context.Context, r watchers.Reader, namespace string) ([]
 		}))
 	}
 
+	unsupported := Unsupported{}
 	pods := r.List(ctx, in(kinds.Pods()), watchers.AsTyped("Pod", nil, func(o watchers.Object) {
-		for _, w := range all {
-			w.notePod(o.(*corev1.Pod), r.Now())
+		pod := o.(*corev1.Pod)
+		controller := ownership.ControllerOf(pod)
+
+		owns := func(w *Workload) bool {
+			return ownership.Owns(ownership.Ref(w.Name), controller, labels.Set(pod.Labels), nil)
+		}
+		if i := slices.IndexFunc(all, owns); i >= 0 {
+			all[i].notePod(pod, r.Now())
+		} else {
+			unsupported.notePod(pod)
 		}
 	}))
 
-	return all, cmp.Or(append(errs, pods.Err)...)
+	return all, unsupported, cmp.Or(append(errs, pods.Err)...)
 }
 
 func newWorkload(of kinds.Resource, o *unstructured.Unstructured, policies schedule.Policies) (*Workload, error) {
@@ -83,10 +94,11 @@ func newWorkload(of kinds.Resource, o *unstructured.Unstructured, policies sched
 
 	fields, _, _ := unstructured.NestedMap(o.Object, "spec", "template")
 	err := runtime.DefaultUnstructuredConverter.FromUnstructured(fields, &template)
-	replicas, _, _ := unstructured.NestedInt64(o.Object, "spec", "replicas")
-	nodes, _, _ := unstructured.NestedInt64(o.Object, "status", "desiredNumberScheduled")
 
-	w := &Workload{Resource: of, Name: of.NameOf(o), UID: string(o.GetUID()), Replicas: replicas + nodes, Policies: policies}
+	w := &Workload{
+		Resource: of, Name: of.NameOf(o), UID: string(o.GetUID()), Rollout: rolloutOf(of.Kind, o), Policies: policies,
+		OOMKilled: map[string]int64{}, memoryLimits: map[podContainer]int64{},
+	}
 	if w.Pod = schedule.PodOf(&template, o.GetNamespace(), policies.Ranges); template.Spec.Resources != nil {
 		w.Skipped = "has pod-level resources"
 	}
@@ -133,21 +145,4 @@ func isAbsent(ctx context.Context, r watchers.Reader, gvr schema.GroupVersionRes
 
 	_, exists := served.Lookup(gvr.GroupResource().String())
 	return !exists && !slices.ContainsFunc(served.Partial, func(f cluster.GroupFailure) bool { return f.GroupVersion == gvr.GroupVersion().String() })
-}
-
-func (w *Workload) notePod(pod *corev1.Pod, now time.Time) {
-	const scrapedWithin = 30 * time.Minute
-
-	if !ownership.Owns(ownership.Ref(w.Name), ownership.ControllerOf(pod), labels.Set(pod.Labels), nil) {
-		return
-	}
-	if pod.Status.Phase == corev1.PodRunning && pod.DeletionTimestamp == nil && now.Sub(pod.CreationTimestamp.Time) > scrapedWithin {
-		w.Running = append(w.Running, pod.Name)
-	}
-
-	for _, status := range slices.Concat(pod.Status.ContainerStatuses, pod.Status.InitContainerStatuses) {
-		if exit := cmp.Or(status.State.Terminated, status.LastTerminationState.Terminated); exit != nil && exit.Reason == "OOMKilled" {
-			w.OOMKilled = append(w.OOMKilled, status.Name)
-		}
-	}
 }

@@ -77,7 +77,7 @@ func quotaRoom(quota *corev1.ResourceQuota, pod *corev1.Pod) (room int64, why st
 		hard, used := quota.Status.Hard[name], quota.Status.Used[name]
 		resource, charge := chargeOf(pod, name)
 
-		left := leftOf(quota, name, resource)
+		left := max(0, balanceOf(quota, name, resource))
 		if charge > 0 && left/charge < room {
 			room, why = left/charge, fmt.Sprintf("%s: %s of %s used", name, &used, &hard)
 		}
@@ -165,18 +165,17 @@ type Policies struct {
 	Quotas []*corev1.ResourceQuota
 }
 
-// WhyRejected says why some replicas of a pod could not be replaced by resized ones, or returns "". A workload's dry run does not tell.
-func (p Policies) WhyRejected(old, resized *corev1.Pod, replicas int64) string {
-	for _, quota := range p.Quotas {
-		for _, name := range slices.Sorted(maps.Keys(quota.Status.Hard)) {
-			resource, growth := chargeOf(resized, name)
-			if _, before := chargeOf(old, name); isInScope(quota, old) {
-				growth -= before
-			}
+// Rollout is how a workload replaces its pods.
+type Rollout struct {
+	Replicas   int64
+	NeedsSurge bool // no old pod stops until a new one is ready
+}
 
-			if isInScope(quota, resized) && (growth*replicas > leftOf(quota, name, resource) || lacking(resized, name) != "") {
-				return fmt.Sprintf("exceeds %s of ResourceQuota %s", name, quota.Name)
-			}
+// WhyRejected says why a rollout could not replace pods by resized ones, or returns "". A workload's dry run does not tell.
+func (p Policies) WhyRejected(old, resized *corev1.Pod, rollout Rollout) string {
+	for _, quota := range p.Quotas {
+		if why := whyOverQuota(quota, old, resized, rollout); why != "" {
+			return why
 		}
 	}
 
@@ -189,11 +188,40 @@ func (p Policies) WhyRejected(old, resized *corev1.Pod, replicas int64) string {
 	return ""
 }
 
-func leftOf(quota *corev1.ResourceQuota, name, resource corev1.ResourceName) int64 {
+func whyOverQuota(quota *corev1.ResourceQuota, old, resized *corev1.Pod, rollout Rollout) string {
+	if !isInScope(quota, resized) {
+		return ""
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(quota.Status.Hard)) {
+		resource, charge := chargeOf(resized, name)
+
+		var refund int64
+		if isInScope(quota, old) {
+			_, refund = chargeOf(old, name)
+		}
+
+		// Usage is highest with the last of larger pods, or the first of smaller ones. One surge pod is enough to make progress.
+		growth := max(charge-refund, (charge-refund)*rollout.Replicas)
+		isCharged, balance := charge > 0 && rollout.Replicas > 0, balanceOf(quota, name, resource)
+
+		switch {
+		case lacking(resized, name) != "", isCharged && growth > balance:
+			return fmt.Sprintf("exceeds %s of ResourceQuota %s", name, quota.Name)
+		case isCharged && rollout.NeedsSurge && growth+refund > balance:
+			return fmt.Sprintf("exceeds %s of ResourceQuota %s with the rollout's surge pod", name, quota.Name)
+		}
+	}
+
+	return ""
+}
+
+// balanceOf is negative if a quota was set below what is used.
+func balanceOf(quota *corev1.ResourceQuota, name, resource corev1.ResourceName) int64 {
 	left := quota.Status.Hard[name].DeepCopy()
 	left.Sub(quota.Status.Used[name])
 
-	return max(0, amount(resource, corev1.ResourceList{resource: left}))
+	return amount(resource, corev1.ResourceList{resource: left})
 }
 
 func exceedsMax(pod *corev1.Pod, item corev1.LimitRangeItem) bool {

@@ -29,7 +29,7 @@ func steadyPrometheus(t *testing.T) string {
 				samples = append(samples, fmt.Sprintf(`[%.0f,"0"]`, at))
 			}
 			result = fmt.Sprintf(series, `"values":[`+strings.Join(samples, ",")+`]`)
-		case strings.HasPrefix(query, "kube_pod_info"), strings.Contains(query, "quantile_over_time"):
+		case strings.HasPrefix(query, "kube_pod_info"), strings.Contains(query, "container_cpu_usage_seconds_total"):
 			result = fmt.Sprintf(series, `"value":[0,"100"]`)
 		case strings.Contains(query, "max_over_time(container_memory_working_set_bytes"):
 			result = fmt.Sprintf(series, `"value":[0,"104857600"]`)

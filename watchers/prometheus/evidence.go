@@ -48,12 +48,14 @@ type Evidence struct {
 	Pod, Container string
 	Controller     string // as KIND/NAME; may be empty
 
-	MilliCPU   float64 // the 95th percentile of five-minute rates
+	CPU        CPULoad
+	HasSettled bool // it has run for longer than [SettledAfter]
 	PeakMemory float64
-	Throttled  float64 // the share of periods, in the worst hour
+	Throttled  float64 // the share of periods, in the worst hour, without startups
 
 	OOMKilled          bool
-	Restarted, HasExit bool // an exit's reason is known
+	OOMLimit           float64 // the memory limit that it was killed with; 0 if there was none, or it is unknown
+	Restarted, HasExit bool    // an exit's reason is known
 
 	// The hours in which each kind of series has samples.
 	CPUHours, MemoryHours, ThrottleHours, RestartHours Hours
@@ -76,24 +78,15 @@ func (c *Cluster) Evidence(ctx context.Context, namespace string, end time.Time)
 	r.window = Window{End: end.Truncate(time.Second), Step: time.Hour, Steps: int(EvidenceSpan / time.Hour)}
 	r.err = c.checkSize(ctx, pods.usage, r.window)
 
-	rates := perContainer(fmt.Sprintf("rate(%s[%s])", pods.usage.of(cpuSeconds), duration(rateWindow)))
-	r.readOnce(fmt.Sprintf("1000*quantile_over_time(0.95,%s[%s:5m])", rates, span), func(e *Evidence, v float64) { e.MilliCPU = v })
-	r.readHourly("count_over_time("+rates+"[1h:5m])", func(e *Evidence, _ float64) *Hours { return &e.CPUHours })
+	r.readCPU(pods.usage)
+	r.readThrottling(pods.usage)
 
-	// A subquery would skip the samples between its steps. So would the hourly query on a server that shifts them.
+	// A subquery would skip the samples between its steps.
 	peak := func(over string) string {
 		return perContainer("max_over_time(" + pods.usage.of(workingSet) + "[" + over + "])")
 	}
 	r.readOnce(peak(span), func(e *Evidence, v float64) { e.PeakMemory = v })
 	r.readHourly("0*"+peak("1h"), func(e *Evidence, _ float64) *Hours { return &e.MemoryHours })
-
-	// An idle container has no periods, and is not throttled.
-	counted := func(metric string) string { return perContainer("rate(" + pods.usage.of(metric) + "[1h])") }
-	throttled := "round(" + throttledShare(pods.usage, time.Hour) + ",0.0001) or 0*" + counted(throttledPeriods) + "*" + counted(periods)
-	r.readHourly(throttled, func(e *Evidence, v float64) *Hours {
-		e.Throttled = max(e.Throttled, v)
-		return &e.ThrottleHours
-	})
 
 	r.readKills(pods)
 	if r.err != nil {
@@ -123,6 +116,11 @@ func (r *evidenceReader) readKills(pods selection) {
 	})
 	r.readOnce(highest(pods.state, lastTerminated, EvidenceSpan)+">0", func(e *Evidence, _ float64) { e.HasExit = true })
 	r.readOnce(wasOOMKilled(pods.state, EvidenceSpan), killed)
+
+	// The UID tells a StatefulSet's pod from its successor, whose limit may have been raised since.
+	limits := overTime("min_over_time", pods.state.with("resource", "=", "memory"), resourceLimits, EvidenceSpan)
+	ofKilled := limits + " and on(uid,pod,container,exported_pod,exported_container) " + wasOOMKilled(pods.state, EvidenceSpan)
+	r.readOnce(perStateContainer(ofKilled), func(e *Evidence, v float64) { e.OOMLimit = v })
 
 	// The kernel may kill a child process, and leave the container running.
 	events := pods.usage.of("container_oom_events_total")

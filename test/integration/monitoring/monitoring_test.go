@@ -32,9 +32,16 @@ import (
 	"fathom/watchers/prometheus"
 )
 
-const recording = "testdata/responses.json.gz"
+const (
+	recording         = "testdata/responses.json.gz"
+	victoriaRecording = "testdata/victoria-metrics.json.gz"
+)
 
-func TestRecordedPrometheus(t *testing.T) {
+func TestRecordedPrometheus(t *testing.T) { runChecks(t, replay(t, recording)) }
+
+func TestRecordedVictoriaMetrics(t *testing.T) { runLabChecks(t, replay(t, victoriaRecording)) }
+
+func replay(t *testing.T, recording string) server {
 	file, err := os.Open(recording)
 	testactions.Must(t, err)
 	defer file.Close()
@@ -44,18 +51,22 @@ func TestRecordedPrometheus(t *testing.T) {
 	testactions.Must(t, err)
 	testactions.Must(t, json.NewDecoder(plain).Decode(&responses))
 
-	runChecks(t, func(request string) ([]byte, error) {
+	return func(request string) ([]byte, error) {
 		if responses[request] == nil {
-			return nil, errors.New("not recorded; run go test -tags proof ./test/integration/monitoring -run Proof -record")
+			return nil, errors.New("not recorded; run go test -tags proof ./test/integration/monitoring -run ProofPrometheus -record")
 		}
 		return responses[request], nil
-	})
+	}
 }
 
 type server func(request string) ([]byte, error)
 
-// open returns a read-only cluster as of the series' end. Its only pod has this UID.
+// open returns a read-only cluster as of the series' end. One of its pods has this UID.
 func (s server) open(t *testing.T, uid string, manifests ...string) *views.Env {
+	return s.openAt(t, end, uid, manifests...)
+}
+
+func (s server) openAt(t *testing.T, at time.Time, uid string, manifests ...string) *views.Env {
 	api := testapi.Start(t, func(w http.ResponseWriter, r *http.Request) bool {
 		request, isProxied := strings.CutPrefix(r.URL.RequestURI(), "/api/v1/namespaces/monitoring/services/prometheus:9090/proxy")
 		if !isProxied {
@@ -70,14 +81,15 @@ func (s server) open(t *testing.T, uid string, manifests ...string) *views.Env {
 		return true
 	})
 
-	origin := testorigin.New().PutYAML(t, manifests...)
-	origin.Put(kinds.ResourceOf(kinds.Pods()), &corev1.Pod{
+	origin := testorigin.New()
+	origin.Put(kinds.ResourceOf(kinds.Pods()))
+	origin.PutYAML(t, manifests...).Add(kinds.ResourceOf(kinds.Pods()), &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: uid[len("one-"):], UID: types.UID(uid)},
 		Spec:       corev1.PodSpec{NodeName: "n1"}, Status: corev1.PodStatus{Phase: corev1.PodRunning},
 	})
 
 	env := testenv.OfServer(t, api, true, func(o *cluster.Options) { o.Prometheus = "monitoring/prometheus:9090" })
-	env.Hub = watchers.NewHubOf(env.Group, origin, watchers.Options{Saved: end})
+	env.Hub = watchers.NewHubOf(env.Group, origin, watchers.Options{Saved: at})
 
 	return env
 }
@@ -90,6 +102,7 @@ func runChecks(t *testing.T, s server) {
 	t.Run("Marks", s.checkMarks)
 	t.Run("Alerts", s.checkAlerts)
 	t.Run("Recommendations", s.checkRecommendations)
+	runLabChecks(t, s)
 }
 
 func inShop(kind, name string) kinds.ObjectName {

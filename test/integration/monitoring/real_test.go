@@ -3,41 +3,42 @@
 package monitoring
 
 import (
-	"bufio"
 	"cmp"
 	"compress/gzip"
 	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
-	"io"
-	"net/http"
 	"os"
-	"os/exec"
-	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 
-	"fathom/internal/testutil/foreign"
 	"fathom/internal/testutil/testactions"
-	"fathom/internal/testutil/testcluster"
 )
 
 var record = flag.Bool("record", false, "keep the responses for TestRecordedPrometheus")
 
-// TestProofPrometheus runs the checks on a real Prometheus with backfilled series.
+// TestProofPrometheus runs the checks on real servers with backfilled series.
 func TestProofPrometheus(t *testing.T) {
-	address := startPrometheus(t)
+	t.Run("prometheus", func(t *testing.T) {
+		s := startPrometheus(t, slices.Concat(runs, labRuns))
+		s.write(t, series{"ALERTS", `alertname="Earlier",alertstate="firing",cluster="one",node="n1"`, minutes - 1, minutes, 1, flat(1)})
+		s.check(t, recording, runChecks)
+	})
+	t.Run("victoria-metrics", func(t *testing.T) { startVictoriaMetrics(t, labRuns).check(t, victoriaRecording, runLabChecks) })
+}
 
+func (s *realServer) check(t *testing.T, recording string, checks func(*testing.T, server)) {
 	var mu sync.Mutex
 	responses := map[string]json.RawMessage{}
 
-	runChecks(t, func(request string) ([]byte, error) {
+	checks(t, func(request string) ([]byte, error) {
 		mu.Lock()
 		defer mu.Unlock()
 
-		body, err := fetch(address + request)
+		body, err := s.get(request)
 		responses[request] = body
 		return body, err
 	})
@@ -51,50 +52,10 @@ func TestProofPrometheus(t *testing.T) {
 	}
 }
 
-func fetch(url string) ([]byte, error) {
-	response, err := http.Get(url)
-	if err != nil {
-		return nil, err
-	}
-	defer response.Body.Close()
+// series returns what the exporters report. The counters can be read once.
+func (r run) series() (all []series) {
+	namespace, name := cmp.Or(r.namespace, "shop"), cmp.Or(r.container, "app")
 
-	return io.ReadAll(response.Body)
-}
-
-func startPrometheus(t *testing.T) string {
-	dir, address := t.TempDir(), fmt.Sprint("127.0.0.1:", testcluster.FreePort(t))
-	samples, data := filepath.Join(dir, "samples"), filepath.Join(dir, "data")
-
-	file, err := os.Create(samples)
-	testactions.Must(t, err)
-
-	w := bufio.NewWriter(file)
-	for _, r := range runs {
-		r.write(w)
-	}
-	fmt.Fprintf(w, "ALERTS{alertname=\"Earlier\",alertstate=\"firing\",cluster=\"one\",node=\"n1\"} 1 %d\n# EOF\n", timeOf(minutes-1).Unix())
-	testactions.Must(t, errors.Join(w.Flush(), file.Close()))
-
-	backfill := exec.Command(foreign.Debian(t, "prometheus", "usr/bin/promtool"),
-		"tsdb", "create-blocks-from", "--max-block-duration=1000h", "openmetrics", samples, data)
-	if out, err := backfill.CombinedOutput(); err != nil {
-		t.Fatalf("promtool: %v\n%s", err, out)
-	}
-
-	foreign.Serve(t, nil, foreign.Debian(t, "prometheus", "usr/bin/prometheus"), "--config.file=testdata/prometheus.yaml",
-		"--storage.tsdb.path="+data, "--storage.tsdb.retention.time=100y", "--web.listen-address="+address)
-
-	testcluster.Eventually(t, testcluster.Patience, "the last rule fires", func() error {
-		if body, err := fetch("http://" + address + "/api/v1/alerts"); !strings.Contains(string(body), "Watchdog") {
-			return fmt.Errorf("%v: %s", err, body)
-		}
-		return nil
-	})
-
-	return "http://" + address
-}
-
-func (r run) write(w io.Writer) {
 	cluster, exported, target := "one", "", ""
 	if r.elsewhere {
 		cluster, exported, target = "two", "exported_", `,namespace="monitoring",pod="kube-state-metrics-0",container="main"`
@@ -103,41 +64,47 @@ func (r run) write(w io.Writer) {
 	}
 
 	gauge := func(metric, labels string, from, every int, value func(int) float64) {
-		for minute := from; minute < r.to; minute += every {
-			fmt.Fprintf(w, "%s{cluster=%q,%s} %v %d\n", metric, cluster, labels, value(minute), timeOf(minute).Unix())
-		}
+		all = append(all, series{metric, fmt.Sprintf("cluster=%q,%s", cluster, labels), from, r.to, every, value})
 	}
 
-	usage := fmt.Sprintf(`namespace="shop",pod=%q,instance="n1",id="/kubepods-pod%s.slice",%s`,
-		r.pod, strings.ReplaceAll(r.uid(), "-", "_"), cmp.Or(r.labels, `container="app"`))
-	counter := func(metric string, perMinute func(int) float64) {
-		total := 0.0
+	usage := fmt.Sprintf(`namespace=%q,pod=%q,instance=%q,id="/kubepods-pod%s.slice",%s`,
+		namespace, r.pod, cmp.Or(r.node, "n1"), strings.ReplaceAll(r.uid(), "-", "_"), cmp.Or(r.labels, fmt.Sprintf("container=%q", name)))
+	counter := func(metric string, total float64, perMinute func(int) float64) {
 		gauge(metric, usage, r.from, 1, func(minute int) float64 { total += perMinute(minute); return total })
 	}
 
 	gauge("container_memory_working_set_bytes", usage, r.from, 1, func(minute int) float64 { return r.mebi(minute) * mi })
-	counter("container_cpu_usage_seconds_total", func(minute int) float64 { return r.milliCPU(minute) * 60 / 1000 })
+	counter("container_cpu_usage_seconds_total", r.earlierCPU, func(minute int) float64 { return r.milliCPU(minute) * 60 / 1000 })
 
-	if r.throttled > 0 {
-		counter("container_cpu_cfs_periods_total", flat(600))
-		counter("container_cpu_cfs_throttled_periods_total", func(minute int) float64 {
-			return map[bool]float64{true: 600 * r.throttled}[minute/60 == minutes/60-3]
-		})
+	if r.throttled != nil {
+		counter("container_cpu_cfs_periods_total", 0, flat(600))
+		counter("container_cpu_cfs_throttled_periods_total", 0, func(minute int) float64 { return 600 * r.throttled(minute) })
 	}
 	if r.unseen {
-		return
+		return all
 	}
 
-	pod := fmt.Sprintf(`%snamespace="shop",%[1]spod=%q,uid=%q%s`, exported, r.pod, r.uid(), target)
-	container := pod + "," + exported + `container="app"`
+	pod := fmt.Sprintf(`%snamespace=%q,%[1]spod=%[3]q,uid=%q%s`, exported, namespace, r.pod, r.uid(), target)
+	container := fmt.Sprintf("%s,%scontainer=%q", pod, exported, name)
 	kind, owner, _ := strings.Cut(r.controller, "/")
 
-	gauge("kube_pod_info", pod, r.to-10, 1, flat(1))
-	gauge("kube_pod_owner", fmt.Sprintf("%s,owner_kind=%q,owner_name=%q", pod, kind, owner), r.from, 10, flat(1))
-	gauge("kube_pod_container_status_restarts_total", container, r.from, 1, func(minute int) float64 {
-		return map[bool]float64{true: 1}[r.killedAt > 0 && minute >= r.killedAt]
-	})
-	if r.killedAt > 0 {
-		gauge("kube_pod_container_status_last_terminated_reason", container+`,reason="OOMKilled"`, r.killedAt, 1, flat(1))
+	prefix := "kube_pod_init_container_"
+	if !r.sidecar {
+		prefix = "kube_pod_container_"
+		gauge("kube_pod_info", pod, max(r.from, r.to-70), 1, flat(1))
+		gauge("kube_pod_owner", fmt.Sprintf("%s,owner_kind=%q,owner_name=%q", pod, kind, owner), r.from, 60, flat(1))
 	}
+
+	if r.killedAt == 0 {
+		gauge(prefix+"status_restarts_total", container, r.from, 15, flat(0))
+		return all
+	}
+
+	gauge(prefix+"status_restarts_total", container, r.from, 1, between(r.killedAt, r.to, 1, 0))
+	gauge(prefix+"status_last_terminated_reason", fmt.Sprintf("%s,reason=%q", container, cmp.Or(r.reason, "OOMKilled")), r.killedAt, 1, flat(1))
+	if r.limitMebi > 0 {
+		gauge(prefix+"resource_limits", container+`,resource="memory"`, r.from, 60, flat(r.limitMebi*mi))
+	}
+
+	return all
 }

@@ -15,7 +15,7 @@ import (
 
 // fromSamples calculates a Deployment's requests without PromQL. A rate is the mean of the four minutes between five samples.
 func fromSamples(deployment string) (milliCPU, bytes int64) {
-	var p95, peak float64
+	var p95, hour, peak float64
 
 	for _, r := range runs {
 		if r.elsewhere || r.local || !strings.HasPrefix(r.controller, "ReplicaSet/") || r.pod[:len(r.pod)-len("-7d9c5b6f4-x2k8p")] != deployment {
@@ -29,12 +29,29 @@ func fromSamples(deployment string) (milliCPU, bytes int64) {
 			}
 		}
 
+		hour = max(hour, busiestHour(r.milliCPU, r.from, r.to))
+
+		rates = rates[3:] // the startup
 		slices.Sort(rates)
 		rank, part := math.Modf(0.95 * float64(len(rates)-1))
 		p95 = max(p95, rates[int(rank)]*(1-part)+rates[int(rank)+1]*part)
 	}
 
-	return int64(math.Ceil(math.Round(p95) * 1.15)), int64(math.Ceil(peak*1.15)) * mi
+	return int64(math.Ceil(math.Round(max(p95, hour)) * 1.15)), int64(math.Ceil(peak*1.15)) * mi
+}
+
+// busiestHour returns the highest mean of 60 consecutive minutes.
+func busiestHour(milliCPU func(minute int) float64, from, to int) (most float64) {
+	var sum float64
+
+	for minute := from; minute < to; minute++ {
+		if sum += milliCPU(minute); minute-60 >= from {
+			sum -= milliCPU(minute - 60)
+		}
+		most = max(most, sum/60)
+	}
+
+	return most
 }
 
 type recommended struct {

@@ -19,15 +19,23 @@ func timeOf(minute int) time.Time {
 	return end.Add(time.Duration(minute-minutes)*time.Minute + 30*time.Second)
 }
 
-// run is the life of a container called app in namespace shop.
+// run is the life of a container.
 type run struct {
+	namespace, container, node string // shop, app and n1 by default
+
 	pod, controller string
 	labels          string // instead of the usual ones
 	from, to        int
 	milliCPU, mebi  func(minute int) float64
 
-	throttled float64 // the share of periods in one hour; without series if 0
+	earlierCPU float64                  // the seconds that it had used before
+	throttled  func(minute int) float64 // the share of periods; without series if nil
+
 	killedAt  int
+	reason    string  // instead of OOMKilled
+	limitMebi float64 // of a killed container; without series if 0
+
+	sidecar   bool
 	unseen    bool // by kube-state-metrics
 	elsewhere bool // in cluster two, which is scraped without honor_labels
 	local     bool // in the cluster of Prometheus itself, without a cluster label
@@ -38,6 +46,15 @@ func flat(v float64) func(int) float64 { return func(int) float64 { return v } }
 func daily(low, high float64) func(int) float64 {
 	return func(minute int) float64 {
 		return math.Round(low + (high-low)*(1+math.Sin(2*math.Pi*float64(minute)/day))/2)
+	}
+}
+
+func between(from, to int, inside, outside float64) func(int) float64 {
+	return func(minute int) float64 {
+		if from <= minute && minute < to {
+			return inside
+		}
+		return outside
 	}
 }
 
@@ -66,8 +83,8 @@ var runs = []run{
 	replica("web-admin", run{from: 11 * day, milliCPU: flat(1900), mebi: flat(1900)}),
 	{pod: "web-29457654-bcdfg", controller: "Job/web-29457654", from: minutes - 30, to: minutes, milliCPU: flat(3000), mebi: flat(3000)},
 
-	replica("calm", run{from: 6 * day, throttled: 0.001}),
-	replica("throttled", run{from: 6 * day, throttled: 0.4}),
+	replica("calm", run{from: 6 * day, throttled: between(minutes-180, minutes-120, 0.001, 0)}),
+	replica("throttled", run{from: 6 * day, throttled: between(minutes-180, minutes-120, 0.4, 0)}),
 	replica("capped", run{from: 6 * day}),
 	replica("killed", run{from: 6 * day, killedAt: 13*day + 603, milliCPU: flat(100), mebi: daily(1000, 2040)}),
 	replica("unseen", run{from: 6 * day, unseen: true}),

@@ -71,7 +71,10 @@ func newRightsizing(env *views.Env, r pane.Ref) (pane.Pane, error) {
 }
 
 func (p *rightsizing) read(ctx context.Context, env *views.Env, namespace string) (scan.Answer, error) {
-	workloads, err := rightsize.ReadWorkloads(ctx, env.Hub, namespace)
+	workloads, unsupported, err := rightsize.ReadWorkloads(ctx, env.Hub, namespace)
+	if err == nil && len(workloads) == 0 && len(unsupported) > 0 {
+		return scan.Answer{Says: sumUp(nil, unsupported), Health: finding.Progressing}, nil
+	}
 	if err != nil || len(workloads) == 0 {
 		optional, _ := coverage.Track(ctx)
 		return scan.Answer{}, cmp.Or(err, kube.CheckNamespaces(optional, env, namespace))
@@ -92,27 +95,26 @@ func (p *rightsizing) read(ctx context.Context, env *views.Env, namespace string
 	}
 
 	all := rightsize.Recommend(workloads, evidence.containers)
-	return scan.Answer{Rows: feed.AsRows(all), Says: sumUp(all), Health: finding.Progressing, ReadAt: evidence.at, Caveat: coverage.Caveat{
+	return scan.Answer{Rows: feed.AsRows(all), Says: sumUp(all, unsupported), Health: finding.Progressing, ReadAt: evidence.at, Caveat: coverage.Caveat{
 		Mark: "from past usage",
-		Text: "Requests are the CPU p95 and the memory peak of the busiest pod, plus 15%. Samples can miss a spike at startup, and monthly load.",
+		Text: "Lowered requests are 15% above the busiest hour, p95 and current CPU, and the memory peak. Samples can miss a startup, and monthly load.",
 	}}, nil
 }
 
-func sumUp(all []recommendation) string {
-	var freed, added kinds.Amount
+func sumUp(all []recommendation, unsupported rightsize.Unsupported) string {
 	counts := map[rightsize.Advice]int{}
-
 	for _, r := range all {
-		cpu, memory := r.Frees(r.CPU), r.Frees(r.Memory)
-		freed = freed.Add(kinds.Amount{MilliCPU: max(0, cpu), Memory: max(0, memory)})
-		added = added.Add(kinds.Amount{MilliCPU: max(0, -cpu), Memory: max(0, -memory)})
 		counts[r.Advice]++
 	}
 
-	kept, skipped := counts[rightsize.Keep], counts[rightsize.Skip]
-	text := fmt.Sprintf("%s: %d to change, %d to keep, %d skipped.", figure.Plural(len(all), "container"), len(all)-kept-skipped, kept, skipped)
+	total, kept, skipped := len(all)+len(unsupported), counts[rightsize.Keep], counts[rightsize.Skip]+len(unsupported)
+	text := fmt.Sprintf("%s: %d to change, %d to keep, %d skipped", figure.Plural(total, "container"), total-kept-skipped, kept, skipped)
+	if len(unsupported) > 0 {
+		text += fmt.Sprintf(" (%d of unsupported kinds: %s)", len(unsupported), strings.Join(unsupported.Kinds(), ", "))
+	}
 
-	return text + describeAmount("frees", freed) + describeAmount("adds", added)
+	freed, added := rightsize.Totals(all)
+	return text + "." + describeAmount("frees", freed) + describeAmount("adds", added)
 }
 
 func describeAmount(verb string, amount kinds.Amount) string {
@@ -135,6 +137,8 @@ func recommendationColumns() []list.Column {
 		rightsize.Lower: theme.Good, rightsize.Raise: theme.Warn, rightsize.Adjust: theme.Warn, rightsize.Skip: theme.Dim,
 	}
 	span := func(b []byte, hours int64) []byte { return append(b, rightsize.Span(int(hours))...) }
+	peak := func(r recommendation) (int64, bool) { return int64(r.Load.Peak), r.Hours > 0 }
+	busiestHour := func(r recommendation) (int64, bool) { return int64(r.Load.BusiestHour), r.Hours > 0 }
 
 	return slices.Concat(
 		[]list.Column{
@@ -143,6 +147,8 @@ func recommendationColumns() []list.Column {
 			list.Word("CONTAINER", "container", func(r recommendation) string { return r.Container }).WithMax(20).WithPriority(0),
 			list.Styled("ADVICE", "advice", func(r recommendation) (string, theme.Style) { return string(r.Advice), styles[r.Advice] }).WithWidth(6),
 			list.Number("REPLICAS", "replicas", func(r recommendation) int64 { return r.Workload.Replicas }).WithPriority(7),
+			list.Quantity("CPU-PEAK", "cpuPeakMilli", peak, figure.AppendCPU).WithPriority(1),
+			list.Quantity("CPU-HOUR", "cpuBusiestHourMilli", busiestHour, figure.AppendCPU).WithPriority(5),
 		},
 		sizeColumns("CPU", "cpu%sMilli", "P95", func(r recommendation) rightsize.Size { return r.CPU }, figure.AppendCPU),
 		sizeColumns("MEM", "memory%sBytes", "Peak", func(r recommendation) rightsize.Size { return r.Memory }, figure.AppendMemory),
@@ -161,7 +167,7 @@ func sizeColumns(title, key, measure string, of func(recommendation) rightsize.S
 		column("-"+measure, measure, func(r recommendation) (int64, bool) { return of(r).Usage, r.Hours > 0 }).WithPriority(4),
 		column("/R", "Request", func(r recommendation) (int64, bool) { return of(r).Request, true }).WithPriority(0),
 		column("-NEW", "NewRequest", func(r recommendation) (int64, bool) { return of(r).NewRequest, r.Advice != rightsize.Skip }).WithPriority(0),
-		column("-FREED", "Freed", func(r recommendation) (int64, bool) { return r.Frees(of(r)), r.Advice != rightsize.Skip }),
+		column("-FREED", "Freed", func(r recommendation) (int64, bool) { return of(r).Freed, r.Advice != rightsize.Skip }),
 		column("/L", "Limit", func(r recommendation) (int64, bool) { return of(r).Limit, of(r).Limit > 0 }).OnlyWide(),
 		column("/L-NEW", "NewLimit", func(r recommendation) (int64, bool) { return of(r).NewLimit, of(r).Limit > 0 }).OnlyWide(),
 	}
