@@ -8,23 +8,18 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"fathom/internal/nodetype"
 	"fathom/watchers/kinds"
 )
 
 // None is the name of the nodes without a zone or a pool.
 const None = "<none>"
 
-var poolLabels = []string{
-	"karpenter.sh/nodepool", "eks.amazonaws.com/nodegroup", "alpha.eksctl.io/nodegroup-name", "cloud.google.com/gke-nodepool",
-	"kubernetes.azure.com/agentpool", "agentpool", "doks.digitalocean.com/node-pool", "kops.k8s.io/instancegroup",
-	"worker.gardener.cloud/pool", "lke.linode.com/pool-id", "k8s.scaleway.com/pool-name", "hypershift.openshift.io/nodePool", "nodepool",
-}
-
 // GroupOf returns the name of a node's pool or zone, or its own. Nodes without a pool label are pooled by role and instance type.
 func GroupOf(by Grouping, node string, set labels.Labels) string {
 	switch by {
 	case Zones:
-		return cmp.Or(set.Get(corev1.LabelTopologyZone), set.Get(corev1.LabelFailureDomainBetaZone), None)
+		return cmp.Or(nodetype.Zone(set), None)
 	case Pools:
 		return poolOf(set)
 	case Cluster:
@@ -35,18 +30,11 @@ func GroupOf(by Grouping, node string, set labels.Labels) string {
 }
 
 func poolOf(set labels.Labels) string {
-	for _, key := range poolLabels {
-		if pool := set.Get(key); pool != "" {
-			return pool
-		}
+	if nodetype.IsVirtual(set) && !nodetype.IsFargate(set) { // never in a pool with machines
+		return nodetype.Name(set)
 	}
 
-	role := "worker"
-	if set.Has("node-role.kubernetes.io/control-plane") || set.Has("node-role.kubernetes.io/master") {
-		role = "control-plane"
-	}
-
-	return strings.TrimSuffix(role+"-"+set.Get(corev1.LabelInstanceTypeStable), "-")
+	return cmp.Or(nodetype.Pool(set), strings.TrimSuffix(nodetype.Name(set)+"-"+set.Get(corev1.LabelInstanceTypeStable), "-"))
 }
 
 // Availability says whether a node takes a pod that has no tolerations. The values are stable.
@@ -82,6 +70,10 @@ func availabilityOf(node *kinds.NodeRow, requested kinds.Amount) Availability {
 
 // FreeOn returns what the scheduler can still give out. GPUs count on tainted nodes too, since their pods tolerate that taint.
 func FreeOn(node *kinds.NodeRow, requested kinds.Amount) kinds.Amount {
+	if node.Virtual {
+		return kinds.Amount{}
+	}
+
 	switch rest := excess(node.Allocatable, requested); availabilityOf(node, requested) {
 	case Schedulable:
 		return rest

@@ -16,6 +16,7 @@ import (
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/internal/finding"
+	"fathom/internal/nodetype"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
@@ -62,17 +63,14 @@ func whyNot(r *scan.Readings[running]) string {
 	return ""
 }
 
-// PoolLabels name the pool of a node on EKS, GKE, AKS and with kOps. The last sets apart Fargate and hybrid nodes.
-var PoolLabels = []string{"eks.amazonaws.com/nodegroup", "karpenter.sh/nodepool", "alpha.eksctl.io/nodegroup-name", "cloud.google.com/gke-nodepool",
-	"kubernetes.azure.com/agentpool", "kops.k8s.io/instancegroup", "eks.amazonaws.com/compute-type"}
+// PoolLabels name the pool of a node.
+var PoolLabels = nodetype.PoolLabels
 
 func poolOf(n *kinds.NodeRow) string {
-	for _, label := range PoolLabels {
-		if pool := n.Labels.Get(label); pool != "" {
-			return pool
-		}
+	if nodetype.IsWindows(n.Labels) || n.Virtual { // their kubelets differ from others of the same role
+		return cmp.Or(nodetype.Pool(n.Labels), nodetype.Name(n.Labels))
 	}
-	return cmp.Or(n.Roles, "(no role)")
+	return cmp.Or(nodetype.Pool(n.Labels), n.Roles, "(no role)")
 }
 
 // ofOneNode are settings that differ between all nodes.

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"fathom/internal/nodetype"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
@@ -61,14 +62,9 @@ const (
 	AutoModeKey       = "enable-network-policy-controller"
 )
 
-const computeType = "eks.amazonaws.com/compute-type"
-
 // InAutoMode reports whether a node, which may be nil, is one of EKS Auto Mode. It has the network plugin, kube-proxy
 // and CoreDNS built in.
-func InAutoMode(n *kinds.NodeRow) bool { return n != nil && n.Labels.Get(computeType) == "auto" }
-
-// OnFargate reports whether a node, which may be nil, stands for a pod on AWS Fargate.
-func OnFargate(n *kinds.NodeRow) bool { return n != nil && n.Labels.Get(computeType) == "fargate" }
+func InAutoMode(n *kinds.NodeRow) bool { return n != nil && nodetype.IsAutoMode(n.Labels) }
 
 // Enforcement is the evidence on whether a cluster enforces NetworkPolicies. The zero value has none.
 type Enforcement struct {
@@ -82,7 +78,7 @@ type Enforcement struct {
 // OnNode says whether policies are enforced for the pods on a node. With No, why is a clause without a period.
 func (e Enforcement) OnNode(name string) (enforced Answer, why string) {
 	switch node := e.Nodes[name]; {
-	case OnFargate(node):
+	case node != nil && nodetype.IsFargate(node.Labels):
 		return No, "AWS Fargate does not support NetworkPolicies"
 	case InAutoMode(node) && !e.AutoModeRead:
 		return Maybe, ""

@@ -16,6 +16,7 @@ import (
 	"fathom/analysis/netpol"
 	"fathom/internal/figure"
 	"fathom/internal/mask"
+	"fathom/internal/nodetype"
 	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
 )
@@ -322,7 +323,7 @@ func (t *tracer) kubeProxy(s *service) {
 		h.Object = p.name()
 	}
 	t.byNode = t.byNode || len(t.proxies) > 0
-	builtIn := netpol.InAutoMode(node) || netpol.OnFargate(node) || node != nil && node.Labels.Get(corev1.LabelOSStable) == "windows"
+	builtIn := netpol.InAutoMode(node) || node != nil && (nodetype.IsFargate(node.Labels) || nodetype.IsWindows(node.Labels))
 	switch other, leftTo := s.Labels.Lookup("service.kubernetes.io/service-proxy-name"); {
 	case leftTo:
 		h.Object, h.Why = s.name(), "This Service is handled by "+other+", not kube-proxy (label service.kubernetes.io/service-proxy-name)."

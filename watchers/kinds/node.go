@@ -7,9 +7,11 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/internal/conditions"
+	"fathom/internal/nodetype"
 	"fathom/watchers/encoded"
 	"fathom/watchers/feed"
 )
@@ -30,6 +32,7 @@ type NodeRow struct {
 	Lost         bool // its kubelet does not answer. One that says that it is not ready does.
 	Cordoned     bool
 	Leaving      bool   // it is being deleted, or an autoscaler is removing it
+	Virtual      bool   // it is no machine, and Allocatable is nominal
 	Roles        string // "control-plane,worker"; empty if there are none
 	Zone         string // topology.kubernetes.io/zone
 	InstanceType string
@@ -85,6 +88,7 @@ func (p *Projector) node(o *corev1.Node) *NodeRow {
 		Meta:         p.Meta(&o.ObjectMeta),
 		Pods:         -1,
 		Cordoned:     o.Spec.Unschedulable,
+		Virtual:      nodetype.IsVirtual(labels.Set(o.Labels)),
 		Roles:        p.share(strings.Join(nodeRoles(o.Labels), ",")),
 		Zone:         p.share(o.Labels[corev1.LabelTopologyZone]),
 		InstanceType: p.share(o.Labels[corev1.LabelInstanceTypeStable]),
