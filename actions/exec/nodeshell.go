@@ -12,11 +12,13 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 
 	"fathom/actions"
 	"fathom/actions/kube"
 	"fathom/cluster"
+	"fathom/internal/nodetype"
 	"fathom/internal/run"
 )
 
@@ -75,7 +77,10 @@ func previewNodeShell(ctx context.Context, c *cluster.Cluster, t actions.Target,
 	if err != nil {
 		return nil, err
 	}
-	if node.Labels[corev1.LabelOSStable] == string(corev1.Windows) {
+	if nodetype.IsVirtual(labels.Set(node.Labels)) {
+		return nil, actions.Refuse("%s is a virtual node, and has no host to open a shell on.", t)
+	}
+	if nodetype.IsWindows(labels.Set(node.Labels)) {
 		return nil, actions.Refuse("%s runs Windows. fathom opens shells on Linux nodes only.", t)
 	}
 	if err := createNodeJob(ctx, c, actions.DryRun(t, image)); err != nil {

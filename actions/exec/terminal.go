@@ -13,6 +13,8 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/tools/remotecommand"
 	"k8s.io/client-go/util/exec"
@@ -20,6 +22,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/kube"
 	"fathom/cluster"
+	"fathom/internal/nodetype"
 	"fathom/internal/run"
 )
 
@@ -93,7 +96,7 @@ func Connect(ctx context.Context, r *actions.Runner, t Terminal) (o actions.Outc
 	}
 	t.Found(c)
 	commands := shells
-	if pod.Spec.OS != nil && pod.Spec.OS.Name == corev1.Windows {
+	if !t.Attach && runsOnWindows(ctx, r.Cluster(), pod) {
 		commands = windowsShells
 	}
 	o = r.RunUnasked(ctx, a, t.Pod, map[string]string{annotationContainer: c.Name}, func(ctx context.Context, req actions.Request) actions.Outcome {
@@ -113,6 +116,25 @@ func Connect(ctx context.Context, r *actions.Runner, t Terminal) (o actions.Outc
 		return actions.Outcome{Status: actions.Failed, Message: fmt.Sprintf("container %s's image has no shell", c.Name)}
 	})
 	return o, noShell
+}
+
+// nodePatience is how long a shell waits for the node's labels.
+const nodePatience = 3 * time.Second
+
+// runsOnWindows asks the node if the pod does not say: spec.os is optional. A node that cannot be read is taken for Linux.
+func runsOnWindows(ctx context.Context, in *cluster.Cluster, pod *corev1.Pod) bool {
+	if pod.Spec.OS != nil {
+		return pod.Spec.OS.Name == corev1.Windows
+	}
+	if nodetype.IsWindows(labels.Set(pod.Spec.NodeSelector)) {
+		return true
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, nodePatience)
+	defer cancel()
+
+	node, err := in.Kube().Typed().CoreV1().Nodes().Get(ctx, pod.Spec.NodeName, metav1.GetOptions{})
+	return err == nil && nodetype.IsWindows(labels.Set(node.Labels))
 }
 
 // startsEvery is how often fathom looks whether a container has started.
