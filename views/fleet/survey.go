@@ -196,7 +196,7 @@ func (s *survey) countNodes() {
 				s.row.nodes.ready++
 			}
 
-			if measured, ok := usage.Of("", node.Name); ok {
+			if measured, ok := usage.Of("", node.Name); ok && !node.Virtual {
 				used.MilliCPU += int64(measured.MilliCPU)
 				used.Memory += measured.Memory
 				allocatable.MilliCPU += node.Allocatable.MilliCPU

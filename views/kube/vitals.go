@@ -22,7 +22,7 @@ type Vitals struct {
 type vitals struct {
 	nodes, ready           int
 	pods                   summary.PodCounts
-	requested, allocatable kinds.Amount // of the ready nodes; zero unless all pods are known
+	requested, allocatable kinds.Amount // of the ready machines; zero unless all pods are known
 }
 
 func countVitals(o *summary.Overview, onNodes map[string]kinds.Amount) *vitals {
@@ -33,7 +33,7 @@ func countVitals(o *summary.Overview, onNodes map[string]kinds.Amount) *vitals {
 			continue
 		}
 
-		if v.ready++; o.AllPods {
+		if v.ready++; o.AllPods && !node.Virtual {
 			v.requested, v.allocatable = v.requested.Add(onNodes[node.Name]), v.allocatable.Add(node.Allocatable)
 		}
 	}

@@ -86,18 +86,22 @@ func mapOf(nodes []*kinds.NodeRow, requested map[string]kinds.Amount, allPods bo
 	}
 	domain := sharedDomain(nodes)
 	cells := make([]cell, len(nodes))
+	ready, hasMachines := 0, slices.ContainsFunc(nodes, func(n *kinds.NodeRow) bool { return !n.Virtual })
 	for i, n := range nodes {
 		v := faults.OfNode(n, now)
 		t := tile{cell: cell{views.VerdictStyle(v), -1}, node: n, name: strings.TrimSuffix(n.Name, domain), cause: v.Cause, has: requested[n.Name]}
-		known := allPods
-		if measures {
+		known, isSummed, allocatable := allPods, true, n.Allocatable
+		if n.Virtual { // it has no capacity, and its pods take none of the machines'
+			isSummed, allocatable = !hasMachines, kinds.Amount{}
+		}
+		if measures && isSummed {
 			var u metrics.Usage
 			if u, known = usage.Of("", n.Name); known {
 				t.has.MilliCPU, t.has.Memory = int64(u.MilliCPU), u.Memory
-				m.measured.add(t.has, requested[n.Name], n.Allocatable)
+				m.measured.add(t.has, requested[n.Name], allocatable)
 			}
 		}
-		if a := n.Allocatable; known && !n.Lost && a.MilliCPU > 0 && a.Memory > 0 {
+		if a := allocatable; known && !n.Lost && a.MilliCPU > 0 && a.Memory > 0 {
 			t.use = int16(min(999, max(t.has.MilliCPU*100/a.MilliCPU, t.has.Memory*100/a.Memory)))
 		}
 		if i == 0 || n.Zone != nodes[i-1].Zone {
@@ -110,12 +114,15 @@ func mapOf(nodes []*kinds.NodeRow, requested map[string]kinds.Amount, allPods bo
 		}
 		if n.Ready {
 			z.ready++
+			ready++
+		}
+		if n.Ready && isSummed {
 			m.free = m.free.Add(capacity.FreeOn(n, requested[n.Name]))
-			m.ready.add(kinds.Amount{}, requested[n.Name], n.Allocatable)
+			m.ready.add(kinds.Amount{}, requested[n.Name], allocatable)
 		}
 		m.count(n, v.Health)
 	}
-	m.all = zone{nodes: len(nodes), ready: m.ready.nodes, level: theme.Good, cells: scaled(cells)}
+	m.all = zone{nodes: len(nodes), ready: ready, level: theme.Good, cells: scaled(cells)}
 	for i := range m.zones {
 		z := &m.zones[i]
 		z.cells, cells = scaled(cells[:z.nodes]), cells[z.nodes:]

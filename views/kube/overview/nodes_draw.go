@@ -239,6 +239,9 @@ func (f *frame) paintTile(s surface, t *tile, r draw.Rect) {
 	} else if t.cause != "" {
 		s.Text(r.X+4+len(t.name), r.Y, t.level, safe.String(t.cause))
 	}
+	if t.node.Virtual {
+		a.Text(0, y, theme.Dim, safe.Lit("virtual node"))
+	}
 	for _, m := range []measure{cpu, memory, podSlots} {
 		if have := m.of(t.has); t.use >= 0 && (m.name != podSlots.name || f.whole()) {
 			a.Text(0, y, theme.Dim, safe.String(m.short))

@@ -60,7 +60,7 @@ func place(pic *summary.Placement, q query, before *placed) *placed {
 	for _, zone := range pic.Zones {
 		for _, n := range zone.Nodes {
 			load, known := q.loadOf(n)
-			p.nodes = append(p.nodes, placedNode{NodePods: n, load: load, hasLoad: known})
+			p.nodes = append(p.nodes, placedNode{NodePods: n, load: load, hasLoad: known && !n.Node.Virtual})
 		}
 	}
 

@@ -174,6 +174,10 @@ func aboutNode(s *subject) {
 			}
 		}
 		s.requested = asked
+	}
+	if n.Virtual {
+		s.add("Virtual node: its provider runs pods on demand.")
+	} else if asked := s.requested; known {
 		s.gauge("CPU", float64(asked.MilliCPU), float64(n.Allocatable.MilliCPU), figure.CPU(asked.MilliCPU)+" of "+figure.CPU(n.Allocatable.MilliCPU)+" requested")
 		s.gauge("Memory", float64(asked.Memory), float64(n.Allocatable.Memory), figure.Bytes(asked.Memory)+" of "+figure.Bytes(n.Allocatable.Memory)+" requested")
 		s.gauge("Pod slots", float64(asked.Pods), float64(n.Allocatable.Pods), fmt.Sprintf("%d of %d used", asked.Pods, n.Allocatable.Pods))
