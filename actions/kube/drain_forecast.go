@@ -11,7 +11,6 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/types"
 	schedulinghelper "k8s.io/component-helpers/scheduling/corev1"
 
 	"fathom/actions/loss"
@@ -25,7 +24,6 @@ type forecast struct {
 	leaving         []*leaving // by priority, as the scheduler places them, and name
 	daemons, static int        // pods that stay
 	budgets         []budget
-	placed          bool     // where the pods could go is known
 	unstartable     int      // pods with an unmet need
 	machines        []string // what becomes of virtual machines
 	unknown         []string // what could not be read
@@ -34,14 +32,12 @@ type forecast struct {
 // leaving is a pod that will be evicted.
 type leaving struct {
 	pod     *corev1.Pod
-	local   bool     // it has data that only exists on the node
-	refused bool     // a budget allows no eviction now
-	budgets []string // all that apply to it
-	to      []string // nodes that could take the pod that replaces it
-	unsure  bool     // not all that these nodes need was checked
-	machine string   // what becomes of the virtual machine that it runs, if any
-	pending string   // why no node will have room for that one; empty if one will
-	unmet   string   // what its replacement needs in order to start, and will not find
+	local   bool          // it has data that only exists on the node
+	refused bool          // a budget allows no eviction now
+	budgets []string      // all that apply to it
+	machine string        // what becomes of the virtual machine that it runs, if any
+	next    schedule.Fate // of its replacement; zero if there is no forecast
+	unmet   string        // what its replacement needs in order to start, and will not find
 }
 
 // budget is a PodDisruptionBudget that some of the leaving pods have to obey.
@@ -85,6 +81,16 @@ func (l *leaving) stuck() bool { return len(l.budgets) > 1 }
 
 // returns reports whether a controller will replace the pod.
 func (l *leaving) returns() bool { return metav1.GetControllerOf(l.pod) != nil && !l.over() }
+
+// staysPending reports whether its replacement will fit on no node.
+func (l *leaving) staysPending() bool {
+	return l.next.Outcome == schedule.Pending && !l.next.IsRejected
+}
+
+// unreplaced reports whether its controller gives up, or may not create another pod.
+func (l *leaving) unreplaced() bool {
+	return l.returns() && (l.next.Outcome == schedule.Lost || l.next.IsRejected)
+}
 
 // lost reports whether nothing will replace the pod, although it still runs.
 func (l *leaving) lost() bool { return !l.returns() && !l.over() }
@@ -130,54 +136,56 @@ func (b budget) line() string {
 	return fmt.Sprintf("%s is blocking eviction: %d of %d pods are healthy, %d required. The drain will wait for more healthy pods.", name, s.CurrentHealthy, s.ExpectedPods, s.DesiredHealthy)
 }
 
-// place finds out where the pods could go. A node can take a pod if it fits there before any of the others have been placed, or after those
-// before it have been; where these really go is up to the scheduler. If it fits nowhere after them, it will be pending.
+// place finds out whether the pods are replaced, and where the replacements could go.
 func (f *forecast) place(ctx context.Context, o schedule.Objects) {
-	c := schedule.New(o)
-	next := map[*leaving]*corev1.Pod{}
-	alone := map[types.UID][]string{} // the pods of a ReplicaSet are alike
-	group := func(p *corev1.Pod) types.UID {
-		if by := metav1.GetControllerOf(p); by.Kind == "ReplicaSet" {
-			return by.UID
-		}
-		return p.UID
-	}
+	var evicted []*corev1.Pod
+	byPod := map[*corev1.Pod]*leaving{}
+
 	for _, l := range f.leaving {
-		if l.stuck() {
-			continue
-		}
-		c.Remove(l.pod)
-		if l.returns() {
-			next[l] = schedule.Successor(l.pod)
+		if !l.stuck() {
+			evicted, byPod[l.pod] = append(evicted, l.pod), l
 		}
 	}
-	for _, pod := range next {
-		if _, known := alone[group(pod)]; !known && ctx.Err() == nil {
-			alone[group(pod)] = schedule.Fitting(c.Fit(pod))
-		}
+
+	fates, unchecked, err := schedule.Drain(ctx, o, f.node, evicted)
+	if err != nil {
+		f.unknown = append(f.unknown, "Cannot predict pod placement: the scheduling simulation timed out (cluster too large).")
+		return
 	}
+
+	for _, fate := range fates {
+		byPod[fate.Pod].next = fate
+	}
+	if len(unchecked) > 0 {
+		f.unknown = append(f.unknown, "Not checked: "+figure.Some(unchecked, 4)+".")
+	}
+}
+
+// describeOutcomes counts the pods that would not simply move.
+func (f *forecast) describeOutcomes() (lines []string) {
+	var others []schedule.Fate
+	pending, unreplaced := 0, 0
+
 	for _, l := range f.leaving {
-		if ctx.Err() != nil {
-			f.unknown = append(f.unknown, "Cannot predict pod placement: the scheduling simulation timed out (cluster too large).")
-			return
+		switch {
+		case l.staysPending():
+			pending++
+		case l.unmet != "", l.machine != "": // these have lines of their own
+		case l.unreplaced():
+			unreplaced++
+		default:
+			others = append(others, l.next)
 		}
-		pod := next[l]
-		if pod == nil {
-			continue
-		}
-		verdicts := slices.DeleteFunc(c.Fit(pod), func(v schedule.Verdict) bool { return v.Node == f.node.Name && !v.Fits() })
-		fits := schedule.Fitting(verdicts)
-		if len(fits) == 0 {
-			l.pending = schedule.Why(verdicts)
-		} else {
-			c.Place(pod, c.Likely(pod, fits))
-		}
-		l.to = slices.Concat(alone[group(pod)], fits)
-		slices.Sort(l.to)
-		l.to = slices.Compact(l.to)
-		l.unsure = len(l.to) > 0 && len(c.Unjudged(pod)) > 0
 	}
-	f.placed = true
+
+	if pending > 0 {
+		lines = append(lines, figure.Plural(pending, "pod")+" would stay Pending, because no other node is suitable.")
+	}
+	if unreplaced > 0 {
+		lines = append(lines, figure.Plural(unreplaced, "pod")+" with a controller would not be re-created.")
+	}
+
+	return append(lines, schedule.DescribeUnknown(others)...)
 }
 
 // lines describes the drain. Lines with a tab are a table of the pods, the worst first.
@@ -189,16 +197,10 @@ func (f *forecast) lines() []string {
 	if f.static > 0 {
 		stay = append(stay, figure.Plural(f.static, "static pod"))
 	}
-	pending, unsure, stuck := 0, 0, 0
+	stuck := 0
 	for _, l := range f.leaving {
 		if l.stuck() {
 			stuck++
-		}
-		if l.pending != "" {
-			pending++
-		}
-		if l.unsure {
-			unsure++
 		}
 	}
 	out := []string{fmt.Sprintf("Node %s will be cordoned, and %s evicted.", f.node.Name, figure.Plural(len(f.leaving)-stuck, "pod"))}
@@ -215,9 +217,7 @@ func (f *forecast) lines() []string {
 	if stuck > 0 {
 		out = append(out, fmt.Sprintf("The drain will fail: %s cannot be evicted while selected by more than one PodDisruptionBudget. Fix the overlapping selectors.", figure.Plural(stuck, "pod")))
 	}
-	if pending > 0 {
-		out = append(out, fmt.Sprintf("%s would stay Pending, because no other node is suitable.", figure.Plural(pending, "pod")))
-	}
+	out = append(out, f.describeOutcomes()...)
 	if f.unstartable > 0 {
 		out = append(out, figure.Plural(f.unstartable, "pod")+" would not start again, because a referenced object or ConfigMap/Secret key is missing.")
 	}
@@ -230,9 +230,6 @@ func (f *forecast) lines() []string {
 		if line := b.line(); line != "" {
 			out = append(out, line)
 		}
-	}
-	if unsure > 0 && f.placed {
-		out = append(out, fmt.Sprintf("%s may not start on another node: device availability and volume attachment were not checked.", figure.Plural(unsure, "pod")))
 	}
 	out = slices.Concat(out, f.machines, f.unknown)
 	rows := slices.Clone(f.leaving)
@@ -249,11 +246,11 @@ func (l *leaving) weight() int {
 	switch {
 	case l.stuck():
 		return -1
-	case l.pending != "", l.unmet != "":
+	case l.staysPending(), l.unmet != "":
 		return 0
-	case l.lost():
+	case l.lost(), l.unreplaced():
 		return 1
-	case l.refused:
+	case l.refused, l.next.Outcome == schedule.Waits, l.next.Outcome == schedule.Unknown:
 		return 2
 	case l.local:
 		return 3
@@ -269,20 +266,26 @@ func (f *forecast) fate(l *leaving) string {
 	switch {
 	case l.over():
 		return "has finished"
-	case l.machine != "" && l.pending == "" && !l.stuck():
+	case l.machine != "" && !l.staysPending() && !l.stuck():
 		return l.machine
 	case l.stuck():
 		return "cannot be evicted: selected by PDBs " + loss.Some(l.budgets, "and")
 	case l.lost():
 		s = "will not be re-created: no controller"
-	case l.pending != "":
-		s = "would stay Pending: " + l.pending
+	case l.staysPending():
+		s = "would stay Pending: " + l.next.Why
 	case l.unmet != "":
 		s = "its replacement cannot start: " + l.unmet
-	case !f.placed:
-		s = "will be replaced"
+	case l.unreplaced():
+		s = "will not be re-created: " + l.next.Why
+	case l.next.Outcome == schedule.Moves:
+		s = "can move to " + loss.Some(l.next.Nodes, "or")
+	case l.next.Outcome != "":
+		s = string(l.next.Outcome) + ": " + l.next.Why
+	case l.pod.DeletionTimestamp != nil:
+		s = "is already terminating"
 	default:
-		s = "can move to " + loss.Some(l.to, "or")
+		s = "will be replaced, if its controller can"
 	}
 	if l.refused {
 		s = "eviction blocked by PDB " + l.budgets[0] + "; " + s

@@ -1,11 +1,13 @@
 package kube
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -31,15 +33,53 @@ func previewScale(ctx context.Context, c *cluster.Cluster, t actions.Target, bef
 	lines := []string{figure.Plural(added, "pod") + " will be created."}
 	selector, _, _ := unstructured.NestedString(before.Object, "status", "selector")
 
-	pod, unjudged, err := nextPod(ctx, c, t, selector)
+	workload, err := actions.GetObject(ctx, c, t, "")
+	if err != nil {
+		return append(lines, "No forecast of how many fit: "+cluster.Explain(err)+".")
+	}
+
+	pod, unjudged, err := nextPod(workload, templatePod(ctx, c, workload), newestPod(ctx, c, t, selector))
 	if err != nil {
 		return append(lines, "No forecast of how many fit: "+cluster.Explain(err)+".")
 	}
 
 	growth := schedule.Grow(ctx, c.Kube().EachOfKind, pod, added)
 	growth.Unjudged = append(growth.Unjudged, unjudged...)
+	growth.IsOrdered, growth.Doubt = isOrderedReady(workload), cmp.Or(doubtScaleUp(workload), growth.Doubt)
 
 	return append(lines, growth.Lines()...)
+}
+
+func isOrderedReady(workload *unstructured.Unstructured) bool {
+	policy, _, _ := unstructured.NestedString(workload.Object, "spec", "podManagementPolicy")
+	return workload.GetKind() == "StatefulSet" && policy != string(appsv1.ParallelPodManagement)
+}
+
+func statusCount(workload *unstructured.Unstructured, field string) int64 {
+	count, _, _ := unstructured.NestedInt64(workload.Object, "status", field)
+	return count
+}
+
+// doubtScaleUp says why a workload's controller may not simply add pods of its template, or returns "".
+func doubtScaleUp(workload *unstructured.Unstructured) string {
+	existing, updated := statusCount(workload, "replicas"), statusCount(workload, "updatedReplicas")
+	unready := existing - statusCount(workload, "readyReplicas")
+	partition, _, _ := unstructured.NestedInt64(workload.Object, "spec", "updateStrategy", "rollingUpdate", "partition")
+
+	switch kind := workload.GroupVersionKind(); {
+	case workload.GetDeletionTimestamp() != nil:
+		return "the " + kind.Kind + " is being deleted"
+	case kind.Group != appsv1.GroupName && kind.Group != "":
+		return "depends on the " + kind.Kind + "'s controller"
+	case isOrderedReady(workload) && unready > 0:
+		return "OrderedReady waits for " + figure.Plural(int(unready), "unready pod")
+	case kind.Kind == "Deployment" && updated < existing:
+		return "during a rollout, old ReplicaSets are scaled too"
+	case partition > existing && updated < existing:
+		return "pods below the partition get the old revision"
+	default:
+		return ""
+	}
 }
 
 // forecastTime leaves half of a confirmation's time to the safety check and the other targets.
@@ -52,32 +92,20 @@ func forecastTime(ctx context.Context) (context.Context, context.CancelFunc) {
 }
 
 // nextPod returns a pod like those that a workload would create. Its newest one also has what admission adds, such as sidecars.
-func nextPod(ctx context.Context, c *cluster.Cluster, t actions.Target, selector string) (pod *corev1.Pod, unjudged []string, err error) {
-	workload, err := actions.GetObject(ctx, c, t, "")
-	if err != nil {
-		return nil, nil, err
-	}
-
-	template := templatePod(ctx, c, workload)
-	updated, _, _ := unstructured.NestedInt64(workload.Object, "status", "updatedReplicas")
-
-	if hasRevisions := t.Kind == "Deployment" || t.Kind == "StatefulSet"; updated > 0 || !hasRevisions {
-		pod = newestPod(ctx, c, t, selector)
-	}
-
+// template and newest may be nil.
+func nextPod(workload *unstructured.Unstructured, template, newest *corev1.Pod) (pod *corev1.Pod, unjudged []string, err error) {
 	switch {
-	case pod == nil && template == nil:
+	case newest == nil && template == nil:
 		return nil, nil, errors.New("it has neither a pod nor a pod template")
-	case pod == nil:
-		pod, unjudged = template, []string{"what admission adds to its pods"}
-	}
-
-	if template != nil && template.Spec.NodeName != "" {
+	case template == nil:
+		pod = schedule.Successor(newest)
+	case template.Spec.NodeName != "":
 		return nil, nil, errors.New("its pods set nodeName, and bypass the scheduler")
+	default:
+		if pod = asCreated(workload, template, newest); pod == nil {
+			pod, unjudged = schedule.Successor(template), []string{"what admission adds to its pods"}
+		}
 	}
-
-	pod = schedule.Successor(pod)
-	pod.Spec.NodeName = ""
 
 	_, hasClaimTemplates, _ := unstructured.NestedSlice(workload.Object, "spec", "volumeClaimTemplates")
 	if dropOwnClaims(pod, template) || hasClaimTemplates {
@@ -85,6 +113,31 @@ func nextPod(ctx context.Context, c *cluster.Cluster, t actions.Target, selector
 	}
 
 	return pod, unjudged, nil
+}
+
+// asCreated returns a pod as it was when it had been admitted, or nil unless it is from the workload's present template.
+func asCreated(workload *unstructured.Unstructured, template, pod *corev1.Pod) *corev1.Pod {
+	if pod == nil {
+		return nil
+	}
+
+	if pod = schedule.Successor(pod); schedule.WasResized(pod) {
+		pod = schedule.WithResourcesOf(pod, template)
+	}
+	pod.Spec.SchedulingGates = template.Spec.SchedulingGates
+
+	isCurrent := statusCount(workload, "updatedReplicas") > 0
+	if kind := workload.GetKind(); kind == "StatefulSet" {
+		revision, _, _ := unstructured.NestedString(workload.Object, "status", "updateRevision")
+		isCurrent = pod.Labels[appsv1.StatefulSetRevisionLabel] == revision
+	} else if kind != "Deployment" {
+		isCurrent = schedule.IsPlacedLike(pod, &template.Spec)
+	}
+
+	if !isCurrent {
+		return nil
+	}
+	return pod
 }
 
 // templatePod returns nil if a workload has no pod template.

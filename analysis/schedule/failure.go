@@ -2,7 +2,6 @@ package schedule
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -11,18 +10,15 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	storagev1 "k8s.io/api/storage/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/klog/v2"
 	"k8s.io/kubectl/pkg/util/podutils"
-	"k8s.io/utils/ptr"
 
 	"fathom/cluster"
 	"fathom/internal/figure"
 	"fathom/internal/ownership"
 )
 
-// Outcome is what becomes of a pod whose node fails. The values are stable.
+// Outcome is what becomes of a pod whose node fails or is drained. The values are stable.
 type Outcome string
 
 // The outcomes.
@@ -30,7 +26,7 @@ const (
 	Pending Outcome = "pending"
 	Lost    Outcome = "lost"
 	Waits   Outcome = "waits"   // it would fit, but is not replaced by itself
-	Unknown Outcome = "unknown" // it would fit, but its controller is not built in
+	Unknown Outcome = "unknown" // it depends on something that is not modelled, or was not read
 	Moves   Outcome = "moves"
 )
 
@@ -43,70 +39,99 @@ type Fate struct {
 	Outcome Outcome
 	Why     string // untrusted
 	IsLast  bool   // it is ready, and no ready pod of its controller is on another node
+
+	IsRejected   bool     // with Pending: admission refuses the replacement, so that there is not even a pod
+	IsCrowdedOut bool     // with Unknown: this pod or one of its rivals gets no node
+	Nodes        []string // in a drain, those that could take the replacement
 }
 
 // Failure is the forecast for some nodes that fail at once.
 type Failure struct {
-	Nodes int
-	Fates []Fate // without DaemonSet and static pods
+	Nodes     int
+	Fates     []Fate // without DaemonSet and static pods
+	IsPartial bool   // a dump may lack pods of these nodes
 
-	controlPlane, controlPlaneLeft int
-	hitsControlPlane               bool
-	autoscaler                     string
-	unjudged                       []string
+	disruption disruption
+	autoscaler string
+	unchecked  []string
 }
 
 // Fail forecasts where the pods of some nodes would go. The nodes stay in the cluster, so topology spread still counts them.
+// What a dump lacks makes the outcomes that depend on it unknown.
 func Fail(ctx context.Context, list cluster.Lister, fails func(*corev1.Node) bool) (f Failure, err error) {
-	var objects Objects
-	failed := map[string]bool{}
+	s := simulation{Objects: Objects{gaps: gaps{}}, leftNodes: map[string]bool{}, isDead: true}
+	collected := s.gaps.tolerate(list)
 
-	err = each(ctx, list, "", func(node *corev1.Node) {
-		if failed[node.Name] = fails(node); failed[node.Name] {
+	err = each(ctx, collected, "", func(node *corev1.Node) {
+		if s.Nodes = append(s.Nodes, node); fails(node) {
+			s.leftNodes[node.Name] = true
 			node.Spec.Taints = append(node.Spec.Taints, corev1.Taint{Key: corev1.TaintNodeUnreachable, Effect: corev1.TaintEffectNoSchedule})
 		}
-
-		f.count(node, failed[node.Name])
-		objects.Nodes = append(objects.Nodes, node)
 	})
-	if err != nil || f.Nodes == 0 {
+	if f.Nodes = len(s.leftNodes); err != nil || f.Nodes == 0 {
 		return f, err
 	}
 
-	var displaced []*corev1.Pod
-	survives := map[ownership.Ref]bool{}
-
-	err = errors.Join(
-		each(ctx, list, "", func(n *corev1.Namespace) { objects.Namespaces = append(objects.Namespaces, n) }),
-		each(ctx, list, "", func(pod *corev1.Pod) {
-			switch owner := ownership.ControllerOf(pod); {
-			case pod.Spec.NodeName == "", pod.Status.Phase == corev1.PodSucceeded, pod.Status.Phase == corev1.PodFailed:
-			case !failed[pod.Spec.NodeName]:
-				objects.Pods = append(objects.Pods, lean(pod))
-				survives[owner] = survives[owner] || podutils.IsPodReady(pod)
-			case owner.Kind == "DaemonSet", owner.Kind == "Node", pod.DeletionTimestamp != nil && owner.Kind != "StatefulSet":
-			default:
-				pod.ManagedFields = slices.DeleteFunc(pod.ManagedFields, func(m metav1.ManagedFieldsEntry) bool { return !setsNodeName(m) })
-				pod.Annotations = nil
-				displaced = append(displaced, pod)
-			}
-		}))
-	if err == nil {
-		objects, err = withNeedsOf(ctx, list, objects, displaced)
-	}
+	displaced, err := s.readPods(ctx, collected)
 	if err != nil {
 		return f, err
 	}
 
-	f.place(ctx, objects, displaced, failed)
-	for i, fate := range f.Fates {
-		f.Fates[i].IsLast = ownership.ControllerOf(fate.Pod).Group == "apps" && podutils.IsPodReady(fate.Pod) && !survives[ownership.ControllerOf(fate.Pod)]
+	s.creation = readCreation(ctx, list, displaced)
+	if f.unchecked = s.creation.unchecked(); s.gaps.lacks("Node", "") {
+		f.unchecked = append([]string{"etcd's quorum"}, f.unchecked...)
+	} else {
+		s.disruption = disruptionOf(s.Nodes, s.leftNodes)
 	}
-	if f.Count(Pending) > 0 {
-		f.autoscaler = findAutoscaler(ctx, list, objects)
+
+	f.Fates = s.run(ctx, displaced)
+	f.disruption, f.IsPartial = s.disruption, s.gaps.lacks("Pod", "")
+	s.markLastReplicas(f.Fates)
+
+	if f.LeavesPending() {
+		f.autoscaler = findAutoscaler(ctx, list, s.Objects)
 	}
 
 	return f, ctx.Err()
+}
+
+// readPods returns the pods that need another node. It adds all others to the objects, with what the scheduler looks at.
+func (s *simulation) readPods(ctx context.Context, list cluster.Lister) (displaced []*corev1.Pod, err error) {
+	err = errors.Join(
+		each(ctx, list, "", func(n *corev1.Namespace) { s.Namespaces = append(s.Namespaces, n) }),
+		each(ctx, list, "", func(pod *corev1.Pod) {
+			owner := ownership.ControllerOf(pod)
+			belongsToNode := owner.Kind == "DaemonSet" || owner.Kind == "Node" || pod.Annotations[corev1.MirrorPodAnnotationKey] != ""
+
+			switch {
+			case pod.Spec.NodeName == "", hasFinished(pod):
+			case s.leftNodes[pod.Spec.NodeName] && needsReplacement(pod) && !belongsToNode:
+				displaced = append(displaced, trim(pod))
+			default:
+				s.Pods = append(s.Pods, lean(pod))
+			}
+		}))
+	if err == nil {
+		s.Objects, err = withNeedsOf(ctx, list, s.Objects, displaced)
+	}
+
+	return displaced, err
+}
+
+func (s *simulation) markLastReplicas(fates []Fate) {
+	survives := map[ownership.Ref]bool{}
+	for _, pod := range s.staying {
+		if isServing(pod) {
+			survives[ownership.ControllerOf(pod)] = true
+		}
+	}
+
+	for i, fate := range fates {
+		owner := ownership.ControllerOf(fate.Pod)
+		maySurvive := survives[owner] || s.gaps.lacks("Pod", owner.Namespace)
+
+		fates[i].IsLast = owner.Group == "apps" && podutils.IsPodReady(fate.Pod) && !maySurvive
+	}
 }
 
 // setsNodeName tells a pod whose template names its node. A binding leaves no such entry.
@@ -115,133 +140,25 @@ func setsNodeName(manager metav1.ManagedFieldsEntry) bool {
 	return manager.Manager == "kube-controller-manager" && bytes.Contains(fields, []byte(`"f:nodeName"`))
 }
 
-func (f *Failure) count(node *corev1.Node, fails bool) {
-	_, isControlPlane := node.Labels["node-role.kubernetes.io/control-plane"]
-	_, isMaster := node.Labels["node-role.kubernetes.io/master"]
-	isReady := slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
-		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
-	})
-
-	if fails {
-		f.Nodes++
-	}
-	if !isControlPlane && !isMaster {
-		return
-	}
-
-	f.controlPlane++
-	if f.hitsControlPlane = f.hitsControlPlane || fails; isReady && !fails {
-		f.controlPlaneLeft++
-	}
-}
-
-func (f *Failure) place(ctx context.Context, objects Objects, displaced []*corev1.Pod, failed map[string]bool) {
-	slices.SortFunc(displaced, func(a, b *corev1.Pod) int {
-		return cmp.Or(cmp.Compare(priorityOf(b), priorityOf(a)), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
-	})
-
-	c := New(objects)
-	for _, pod := range displaced {
-		if len(antiAffinity(pod)) > 0 { // it stays Terminating, and keeps others out of its zone
-			pod.DeletionTimestamp = &metav1.Time{}
-			c.Place(pod, pod.Spec.NodeName)
+// trim drops most of a pod's size. It keeps the evidence for setsNodeName and WasResized.
+func trim(pod *corev1.Pod) *corev1.Pod {
+	for i, manager := range pod.ManagedFields {
+		if !setsNodeName(manager) {
+			pod.ManagedFields[i].FieldsV1 = nil
 		}
 	}
 
-	for _, pod := range displaced {
-		if ctx.Err() != nil {
-			return
-		}
-
-		fate := c.replace(pod, failed)
-		f.Fates = append(f.Fates, fate)
-
-		f.unjudged = append(f.unjudged, c.Unjudged(pod)...)
-		if fate.Outcome == Pending && mayPreempt(pod, objects.Pods) {
-			f.unjudged = append(f.unjudged, preemption)
-		}
-	}
-
-	f.unjudged = slices.Compact(slices.Sorted(slices.Values(f.unjudged)))
-}
-
-func (c *Cluster) replace(pod *corev1.Pod, failed map[string]bool) Fate {
-	owner := ownership.ControllerOf(pod)
-	if owner.Kind == "" {
-		return Fate{Pod: pod, Outcome: Lost, Why: "no controller re-creates it"}
-	}
-
-	if slices.ContainsFunc(pod.ManagedFields, setsNodeName) {
-		return Fate{Pod: pod, Outcome: Pending, Why: "its template sets nodeName"}
-	}
-
-	held := c.whyHeld(pod, owner)
-	node, why := c.schedule(Successor(pod), failed)
-
-	if node == "" && len(antiAffinity(pod)) > 0 {
-		c.Remove(pod)
-		held = cmp.Or(held, "podAntiAffinity")
-		node, why = c.schedule(Successor(pod), failed)
-	}
-
-	switch isBuiltIn := owner.Group == "apps" || owner.Group == "batch" || owner.Group == ""; {
-	case node == "":
-		return Fate{Pod: pod, Outcome: Pending, Why: why}
-	case held != "":
-		return Fate{Pod: pod, Outcome: Waits, Why: held + ": fits on " + node + " once its node is deleted or tainted out-of-service"}
-	case !isBuiltIn:
-		return Fate{Pod: pod, Outcome: Unknown, Why: "fits on " + node + ", if its " + owner.Kind + " re-creates it"}
-	default:
-		return Fate{Pod: pod, Outcome: Moves, Why: "fits on " + node}
-	}
-}
-
-// whyHeld says why a replacement cannot start while the old pod exists, which a dead kubelet never ends.
-func (c *Cluster) whyHeld(pod *corev1.Pod, owner ownership.Ref) string {
-	switch {
-	case owner.Kind == "StatefulSet":
-		return "StatefulSet"
-	case isNeverEvicted(pod):
-		return "never evicted"
-	case slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return c.attachesOnce(pod, &v) }):
-		return "ReadWriteOnce volume"
-	default:
-		return ""
-	}
-}
-
-func (c *Cluster) attachesOnce(pod *corev1.Pod, mounted *corev1.Volume) bool {
-	_, claim := c.claimOf(pod, mounted)
-	if claim == nil || mounted.Ephemeral != nil || c.volumes[claim.Spec.VolumeName] == nil {
-		return false
-	}
-
-	spec := c.volumes[claim.Spec.VolumeName].Spec
-	isShared := slices.Contains(spec.AccessModes, corev1.ReadWriteMany) || slices.Contains(spec.AccessModes, corev1.ReadOnlyMany)
-	skipsAttach := spec.CSI != nil && c.drivers != nil && slices.ContainsFunc(c.drivers.List, func(driver *storagev1.CSIDriver) bool {
-		return driver.Name == spec.CSI.Driver && !ptr.Deref(driver.Spec.AttachRequired, true)
-	})
-
-	return !isShared && !skipsAttach && spec.NFS == nil && spec.HostPath == nil
-}
-
-// isNeverEvicted goes by the first matching toleration, as the taint eviction controller does.
-func isNeverEvicted(pod *corev1.Pod) bool {
-	unreachable := corev1.Taint{Key: corev1.TaintNodeUnreachable, Effect: corev1.TaintEffectNoExecute}
-
-	for _, toleration := range pod.Spec.Tolerations {
-		if toleration.ToleratesTaint(klog.Logger{}, &unreachable, true) {
-			return toleration.TolerationSeconds == nil
-		}
-	}
-
-	return false
+	return pod
 }
 
 // Count returns how many pods have an outcome.
-func (f *Failure) Count(outcome Outcome) (count int) {
+func (f *Failure) Count(outcome Outcome) int {
+	return f.countIf(func(fate Fate) bool { return fate.Outcome == outcome })
+}
+
+func (f *Failure) countIf(applies func(Fate) bool) (count int) {
 	for _, fate := range f.Fates {
-		if fate.Outcome == outcome {
+		if applies(fate) {
 			count++
 		}
 	}
@@ -249,10 +166,13 @@ func (f *Failure) Count(outcome Outcome) (count int) {
 	return count
 }
 
-// LosesQuorum assumes one etcd member on each control-plane node.
-func (f *Failure) LosesQuorum() bool {
-	return f.hitsControlPlane && f.controlPlaneLeft <= f.controlPlane/2
+// LeavesPending reports whether some pods would get no node, even if it is not known which.
+func (f *Failure) LeavesPending() bool {
+	return slices.ContainsFunc(f.Fates, func(fate Fate) bool { return fate.Outcome == Pending || fate.IsCrowdedOut })
 }
+
+// LosesControlPlane assumes one etcd member on each control-plane node, unless some nodes have the role etcd.
+func (f *Failure) LosesControlPlane() bool { return f.disruption.describeOutage() != "" }
 
 // Interrupted returns the workloads that would have no ready pod.
 func (f *Failure) Interrupted() (names []string) {
@@ -275,20 +195,47 @@ func (f *Failure) Lines() []string {
 		}
 	}
 
-	if f.LosesQuorum() {
-		lines = append(lines, fmt.Sprintf("%d of %s would remain: a stacked etcd loses its quorum, and nothing is rescheduled.",
-			f.controlPlaneLeft, figure.Plural(f.controlPlane, "control-plane node")))
+	if f.LosesControlPlane() {
+		lines = append(lines, f.disruption.describeOutage())
 	}
 
-	add(len(f.Interrupted()), "workload", "lose every ready replica: "+figure.Some(f.Interrupted(), 3))
-	add(f.Count(Pending), "pod", "stay Pending")
-	add(f.Count(Lost), "bare pod", "be lost")
-	add(f.Count(Waits), "pod", "wait for the node's deletion")
-	add(f.Count(Unknown), "pod", "depend on an operator")
-	add(f.Count(Moves), "pod", "be rescheduled")
+	rejected := f.countIf(func(fate Fate) bool { return fate.IsRejected })
 
+	add(len(f.Interrupted()), "workload", "lose every ready replica: "+figure.Some(f.Interrupted(), 3))
+	add(f.Count(Pending)-rejected, "pod", "stay Pending")
+	add(rejected, "pod", "be rejected by admission")
+	add(f.Count(Lost), "pod", "not be re-created")
+	add(f.Count(Waits), "pod", "wait for the node's deletion")
+	add(f.Count(Moves), "pod", "be rescheduled")
+	lines = append(lines, DescribeUnknown(f.Fates)...)
+
+	if f.IsPartial {
+		if len(lines) == 1 {
+			lines = append(lines, "unknown.")
+		}
+		lines = append(lines, "Only the collected pods are counted.")
+	}
 	if len(lines) == 1 {
 		lines = append(lines, "no pod needs another node.")
 	}
-	return append(lines, describeDoubts(f.autoscaler, f.unjudged)...)
+	if f.disruption.slowsEvictions() {
+		lines = append(lines, "With most of a zone down, evictions slow to one node every 100s.")
+	}
+
+	return append(lines, describeDoubts(f.autoscaler, f.unchecked)...)
+}
+
+// DescribeUnknown returns a sentence if some outcomes are unknown.
+func DescribeUnknown(fates []Fate) []string {
+	all := Failure{Fates: fates}
+	text := "The outcome is unknown for " + figure.Plural(all.Count(Unknown), "pod")
+
+	switch crowdedOut := all.countIf(func(fate Fate) bool { return fate.IsCrowdedOut }); {
+	case crowdedOut > 0:
+		return []string{fmt.Sprintf("%s; about %d of them would stay Pending.", text, crowdedOut)}
+	case all.Count(Unknown) > 0:
+		return []string{text + "."}
+	default:
+		return nil
+	}
 }

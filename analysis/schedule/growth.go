@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,49 +10,54 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/utils/ptr"
 
 	"fathom/cluster"
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
+	"fathom/internal/nodetype"
 )
 
 // Growth is the forecast for more pods of one kind. Its texts are untrusted.
 type Growth struct {
-	Wanted   int
-	Admitted int    // by the quotas
-	Quota    string // the one that refuses the next pod
-	Fit      int    // of the admitted ones
-	Why      string // no node takes the next pod
-	Unplaced error  // why Fit is only a lower bound
+	Wanted     int
+	Admitted   int
+	RejectedBy string // what refuses the next pod
+	Fit        int    // of the admitted ones
+	Why        string // no node takes the next pod
+	Unplaced   error  // why Fit is only a lower bound
+	Doubt      string // why even the pods that fit may not run
+	IsOrdered  bool   // no pod is created after one that stays Pending; set by the caller
 
 	Autoscaler string
 	Unjudged   []string
 }
 
-// Grow forecasts how many copies of a pod the quotas admit, and the scheduler places.
-func Grow(ctx context.Context, list cluster.Lister, pod *corev1.Pod, wanted int) Growth {
-	g := Growth{Wanted: wanted, Admitted: wanted}
+// Grow forecasts how many copies of a pod admission accepts, and the scheduler places. The pod may be one that has a node.
+func Grow(ctx context.Context, list cluster.Lister, like *corev1.Pod, wanted int) Growth {
+	pod := Successor(like)
+	pod.Spec.NodeName, pod.OwnerReferences = "", nil // its controller need not be read
 
-	err := each(ctx, list, pod.Namespace, func(quota *corev1.ResourceQuota) {
-		if room, why := quotaRoom(quota, pod); room < int64(g.Admitted) {
-			g.Admitted, g.Quota = int(room), "ResourceQuota "+quota.Name+" ("+why+")"
-		}
-	})
-	if err != nil {
-		g.Unjudged = append(g.Unjudged, "ResourceQuotas ("+explainUnread(err)+")")
-	}
-	if g.Admitted == 0 {
+	objects, err := Read(ctx, list, "", pod)
+	pod = objects.creation.successorOf(pod)
+	pod.OwnerReferences = like.OwnerReferences
+
+	g := Growth{Wanted: wanted, Admitted: wanted, Unjudged: objects.creation.unchecked()}
+	if g.admit(&objects.creation, pod); g.Admitted == 0 {
 		return g
 	}
 
-	objects, err := Read(ctx, list, "", pod)
-	if err != nil {
-		g.Unplaced = err
+	if why := whyScheduledElsewhere(pod); why != "" {
+		err = errors.New(why)
+	}
+	if g.Unplaced = err; err != nil {
 		return g
 	}
 
 	c := New(objects)
+	g.Doubt = cmp.Or(c.doubtCopies(objects, pod), c.whyUnsuitable(like.Spec.NodeName, Fitting(c.Fit(pod))))
+
 	for g.Fit < g.Admitted && g.Why == "" {
 		if g.Unplaced = ctx.Err(); g.Unplaced != nil {
 			return g
@@ -67,9 +73,47 @@ func Grow(ctx context.Context, list cluster.Lister, pod *corev1.Pod, wanted int)
 		if mayPreempt(pod, objects.Pods) {
 			g.Unjudged = append(g.Unjudged, preemption)
 		}
+
+		// Only a pod that exists shows whether a profile selects it.
+		hasFargate := slices.ContainsFunc(objects.Nodes, func(n *corev1.Node) bool { return nodetype.IsFargate(labels.Set(n.Labels)) })
+		if hasFargate && like.UID == "" {
+			g.Unjudged = append(g.Unjudged, "Fargate profiles")
+		}
 	}
 
 	return g
+}
+
+func (g *Growth) admit(creation *creation, pod *corev1.Pod) {
+	if g.RejectedBy = creation.whyRejected(pod); g.RejectedBy != "" {
+		g.Admitted = 0
+	}
+
+	for _, quota := range creation.quotas[pod.Namespace] {
+		if room, why := quotaRoom(quota, pod); room < int64(g.Admitted) {
+			g.Admitted, g.RejectedBy = int(room), "ResourceQuota "+quota.Name+" ("+why+")"
+		}
+	}
+}
+
+// doubtCopies says why more pods like this one may not be created or started, or returns "".
+func (c *Cluster) doubtCopies(o Objects, pod *corev1.Pod) string {
+	if gates := pod.Spec.SchedulingGates; len(gates) > 0 {
+		return "scheduling gate " + gates[0].Name
+	}
+
+	for _, hook := range o.creation.hooks {
+		if c.mayCall(hook, pod) && o.creation.isUnserved(hook, o.Pods) {
+			return "webhook " + hook.Name + " has no ready pod"
+		}
+	}
+	for _, v := range pod.Spec.Volumes {
+		if name, claim := c.claimOf(pod, &v); c.attachesOnce(pod, &v) && c.user(claim) != nil {
+			return "ReadWriteOnce PVC " + name + " attaches to only one node"
+		}
+	}
+
+	return c.podSecurityViolation(pod)
 }
 
 // Lines describes the forecast.
@@ -79,15 +123,19 @@ func (g Growth) Lines() (lines []string) {
 		lines = append(lines, fmt.Sprintf("Forecast: at least %d of %d fit; the simulation timed out.", g.Fit, g.Wanted))
 	case g.Unplaced != nil:
 		lines = append(lines, "No forecast of how many fit on the nodes: "+explainUnread(g.Unplaced)+".")
+	case g.Doubt != "" && g.Fit > 0:
+		lines = append(lines, fmt.Sprintf("Forecast: unknown (%s). The nodes have room for %d of %d.", g.Doubt, g.Fit, g.Wanted))
 	default:
 		lines = append(lines, fmt.Sprintf("Forecast: %d of %d fit.", g.Fit, g.Wanted))
 	}
 
-	if g.Why != "" {
+	if behind := g.Admitted - g.Fit - 1; g.Why != "" && g.IsOrdered && behind > 0 {
+		lines = append(lines, fmt.Sprintf("1 would stay Pending (%s), and %d would wait for it (OrderedReady).", g.Why, behind))
+	} else if g.Why != "" {
 		lines = append(lines, fmt.Sprintf("%d would stay Pending (%s).", g.Admitted-g.Fit, g.Why))
 	}
-	if g.Quota != "" {
-		lines = append(lines, fmt.Sprintf("%d would be rejected by %s.", g.Wanted-g.Admitted, g.Quota))
+	if g.RejectedBy != "" {
+		lines = append(lines, fmt.Sprintf("%d would be rejected by %s.", g.Wanted-g.Admitted, g.RejectedBy))
 	}
 
 	return append(lines, describeDoubts(g.Autoscaler, g.Unjudged)...)
@@ -150,7 +198,7 @@ func findAutoscaler(ctx context.Context, list cluster.Lister, o Objects) (name s
 		}
 	}
 
-	if slices.ContainsFunc(o.Nodes, func(n *corev1.Node) bool { return n.Labels["karpenter.sh/nodepool"] != "" }) {
+	if slices.ContainsFunc(o.Nodes, func(n *corev1.Node) bool { return nodetype.IsKarpenter(labels.Set(n.Labels)) }) {
 		return "Karpenter"
 	}
 

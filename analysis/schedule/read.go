@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	resourcev1 "k8s.io/api/resource/v1"
 	storagev1 "k8s.io/api/storage/v1"
@@ -20,7 +21,7 @@ import (
 // CouldRun returns for each node whether a pod could run there now, by the rules of the scheduler. A pod that has a node is judged as if it were
 // looking for one. unjudged is what the scheduler also looks at. It reads all pods and nodes, which takes a while in a large cluster.
 func CouldRun(ctx context.Context, list cluster.Lister, pod *corev1.Pod) (vs []Verdict, unjudged []string, err error) {
-	o, err := Read(ctx, list, "", pod)
+	o, err := readPlacement(ctx, list, "", pod)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -29,9 +30,24 @@ func CouldRun(ctx context.Context, list cluster.Lister, pod *corev1.Pod) (vs []V
 	return c.Fit(pod), c.Unjudged(pod), nil
 }
 
-// Read reads what the scheduler will look at once a node, if any, is cordoned and these pods leave it.
-// Volumes and devices are read only if the leaving pods need some.
+// Read reads what controllers, admission and the scheduler will look at once a node, if any, is cordoned and these pods leave it.
 func Read(ctx context.Context, list cluster.Lister, node string, leaving ...*corev1.Pod) (o Objects, err error) {
+	var group errgroup.Group
+	group.Go(func() (err error) {
+		o, err = readPlacement(ctx, list, node, leaving...)
+		return err
+	})
+
+	creation := readCreation(ctx, list, leaving)
+	err = group.Wait()
+
+	o.creation = creation
+	return o, err
+}
+
+// readPlacement reads what the scheduler will look at once a node, if any, is cordoned and these pods leave it.
+// Volumes and devices are read only if the leaving pods need some.
+func readPlacement(ctx context.Context, list cluster.Lister, node string, leaving ...*corev1.Pod) (o Objects, err error) {
 	o.Pods = slices.Clone(leaving)
 	err = errors.Join(
 		each(ctx, list, "", func(n *corev1.Node) {
@@ -150,7 +166,7 @@ func lean(p *corev1.Pod) *corev1.Pod {
 		}
 	}
 	for _, c := range p.Status.Conditions {
-		if c.Type == corev1.PodResizePending {
+		if c.Type == corev1.PodResizePending || c.Type == corev1.PodReady {
 			out.Status.Conditions = append(out.Status.Conditions, c)
 		}
 	}

@@ -33,6 +33,9 @@ type Objects struct {
 	Classes    []*storagev1.StorageClass
 	Drivers    *Drivers // nil if they are not known
 	Devices    *Devices // the same
+
+	creation creation
+	gaps     gaps
 }
 
 // Cluster is a cluster in which pods can be placed and removed to see what fits then. It is not safe for concurrent use.

@@ -8,7 +8,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/component-helpers/storage/ephemeral"
 	"k8s.io/component-helpers/storage/volume"
 )
@@ -63,7 +62,7 @@ func (c *Cluster) claimOf(pod *corev1.Pod, v *corev1.Volume) (name string, claim
 	claim = c.claims[pod.Namespace+"/"+name]
 	leaves := pod.Spec.NodeName != "" && c.pods[pod.Namespace][pod] == nil // what takes its place gets a new claim
 	if t := v.Ephemeral.VolumeClaimTemplate; t != nil && (claim == nil || leaves) {
-		claim = &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: name}, Spec: t.Spec}
+		claim = c.newClaim(pod, v)
 	}
 	return name, claim
 }

@@ -60,7 +60,7 @@ func newLoss(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		schedule.Pending: theme.Bad, schedule.Lost: theme.Bad, schedule.Waits: theme.Warn, schedule.Moves: theme.Good,
 	}
 
-	spec := list.Spec{One: "pod", None: "No pods besides DaemonSet and static pods.", Columns: []list.Column{
+	spec := list.Spec{One: "pod", None: "No pods found besides DaemonSet and static pods.", Columns: []list.Column{
 		list.Styled("OUTCOME", "outcome", func(f *fateRow) (string, theme.Style) { return string(f.outcome), styles[f.outcome] }).WithWidth(7),
 		kube.NamespaceColumn().WithPriority(2), list.NameColumn().WithMax(40),
 		list.Word("NODE", "node", func(f *fateRow) string { return f.node }).Ends().WithMax(24).WithPriority(4),
@@ -118,10 +118,12 @@ func forecastLoss(ctx context.Context, reader watchers.Reader, lost pane.Object)
 
 func healthAfter(failure *schedule.Failure) finding.Health {
 	switch {
-	case failure.LosesQuorum(), failure.Count(schedule.Pending) > 0:
+	case failure.LosesControlPlane(), failure.LeavesPending():
 		return finding.Down
 	case failure.Count(schedule.Moves) < len(failure.Fates), len(failure.Interrupted()) > 0:
 		return finding.Degraded
+	case failure.IsPartial:
+		return finding.Unknown
 	default:
 		return finding.Fine
 	}
