@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"fathom/internal/coverage"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
@@ -52,6 +53,11 @@ type Row struct {
 	Tainted            kinds.Amount // what would be free without taints
 	Largest            kinds.Amount // the most that is free on one node, for each resource
 
+	Virtual   int          // of the nodes
+	OnVirtual kinds.Amount // requested there, and left out of Requested
+
+	IsPartial bool // a dump may lack pods: requests are lower bounds, and what is free is an upper bound
+
 	Requested, Limits kinds.Amount
 	Pending           int
 	Storage           int64
@@ -61,6 +67,9 @@ type Row struct {
 	Unused   kinds.Amount // requested and not used, pod by pod
 	Compared kinds.Amount // their requests
 }
+
+// IsVirtual reports whether the row has only virtual nodes, which have nothing allocatable or free.
+func (r *Row) IsVirtual() bool { return r.Virtual > 0 && r.Virtual == r.Nodes }
 
 // Table is the rows of a scope. It is immutable.
 type Table struct {
@@ -119,20 +128,25 @@ func (s *Source) Question() scan.Question {
 }
 
 func (s *Source) answer(lists scan.Lists, usage *metrics.Usages) scan.Answer {
-	if s.Scope.By.IsOfNodes() && lists.Unread("pods") && lists.Inputs.State(watchers.Key{GVR: kinds.Pods()}).Partial {
+	pods := lists.Inputs.State(watchers.Key{GVR: kinds.Pods()})
+	lacksPods := s.Scope.By.IsOfNodes() && lists.Unread("pods") && pods.Partial
+
+	if lacksPods && pods.Lacks != coverage.NotCollected {
 		s.Table.Store(nil)
 		return scan.Answer{Err: errSomePods}
 	}
 
 	table := sum(s.Scope, scan.Rows[*kinds.NodeRow](lists, "nodes"), scan.Rows[*kinds.PodRow](lists, "pods"), scan.Rows[*claim](lists, claims), usage)
 	table.HasStorage = !s.Scope.WithoutStorage && !lists.Unread(claims)
-	s.Table.Store(table)
+	table.Total.IsPartial = lacksPods
 
 	rows := make([]feed.Row, 0, len(table.rows))
 	for _, row := range table.rows {
+		row.IsPartial = lacksPods
 		rows = append(rows, row)
 	}
 
+	s.Table.Store(table)
 	return scan.Answer{Rows: rows}
 }
 

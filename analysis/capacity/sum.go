@@ -54,7 +54,7 @@ func sum(scope Scope, nodes []*kinds.NodeRow, pods []*kinds.PodRow, claims []*cl
 	}
 
 	for _, row := range s.rows {
-		s.Total.add(row)
+		s.Total.add(row.besideMachines())
 	}
 
 	return s.Table
@@ -169,6 +169,9 @@ func (s summer) groupNodes(nodes []*kinds.NodeRow) {
 		if s.By != Nodes {
 			name = kinds.ObjectName{Name: GroupOf(s.By, node.Name, node.Labels)}
 		}
+		if s.By == Zones || s.By == Cluster {
+			own = own.besideMachines()
+		}
 		s.row(name).add(own)
 		s.row(name).Availability = own.Availability
 	}
@@ -178,7 +181,22 @@ func (s summer) groupNodes(nodes []*kinds.NodeRow) {
 	}
 }
 
+// besideMachines returns what a row adds to a sum with machines. Pods on virtual nodes take none of their CPU and memory.
+func (r *Row) besideMachines() *Row {
+	if !r.IsVirtual() {
+		return r
+	}
+
+	pods := kinds.Amount{Pods: r.Requested.Pods}
+	return &Row{Nodes: r.Nodes, Virtual: r.Virtual, Storage: r.Storage, Requested: pods, OnVirtual: r.OnVirtual.Add(r.Requested.Sub(pods))}
+}
+
 func (r *Row) offer(node *kinds.NodeRow) {
+	if node.Virtual {
+		r.Nodes, r.Virtual, r.Availability = 1, 1, availabilityOf(node, r.Requested)
+		return
+	}
+
 	r.Nodes, r.Allocatable, r.Free = 1, node.Allocatable, FreeOn(node, r.Requested)
 	r.Largest = r.Free
 
@@ -193,6 +211,7 @@ func (r *Row) offer(node *kinds.NodeRow) {
 func (r *Row) add(o *Row) {
 	r.Nodes += o.Nodes
 	r.Schedulable += o.Schedulable
+	r.Virtual += o.Virtual
 	r.Pending += o.Pending
 	r.Measured += o.Measured
 	r.Storage += o.Storage
@@ -200,5 +219,6 @@ func (r *Row) add(o *Row) {
 	r.Allocatable, r.Free, r.Tainted = r.Allocatable.Add(o.Allocatable), r.Free.Add(o.Free), r.Tainted.Add(o.Tainted)
 	r.Requested, r.Limits = r.Requested.Add(o.Requested), r.Limits.Add(o.Limits)
 	r.Used, r.Unused, r.Compared = r.Used.Add(o.Used), r.Unused.Add(o.Unused), r.Compared.Add(o.Compared)
+	r.OnVirtual = r.OnVirtual.Add(o.OnVirtual)
 	r.Largest = r.Largest.Add(excess(o.Largest, r.Largest))
 }

@@ -104,6 +104,10 @@ func newCapacity(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p := &capacityList{source: &capacity.Source{Scope: scopeOf(env, r)}}
 	spec := list.Spec{One: strings.TrimSuffix(string(p.by()), "s"), None: "No nodes.", Columns: p.columns(), Enter: p.drillDown}
 
+	if isSaved := !env.Hub.Offers().Has(watchers.Watch); isSaved && p.by().IsOfNodes() {
+		widenForBounds(spec.Columns)
+	}
+
 	usage := watchers.UsageOf{Nodes: true}
 	if !p.by().IsOfNodes() {
 		usage = watchers.UsageOf{Namespace: r.Namespace}

@@ -34,23 +34,24 @@ func (r resource) format(a kinds.Amount) string { return string(r.show(nil, r.of
 // sum is one of a row's amounts.
 type sum struct {
 	suffix, name string
+	bound        bound
 	of           func(*capacity.Row) (amount kinds.Amount, known bool)
 }
 
 var (
-	allocatable = sum{"/A", "Allocatable", func(r *capacity.Row) (kinds.Amount, bool) { return r.Allocatable, true }}
-	requested   = sum{"/R", "Requested", func(r *capacity.Row) (kinds.Amount, bool) { return r.Requested, true }}
-	limits      = sum{"/L", "Limit", func(r *capacity.Row) (kinds.Amount, bool) { return r.Limits, true }}
-	free        = sum{"-FREE", "Free", func(r *capacity.Row) (kinds.Amount, bool) { return r.Free, true }}
-	used        = sum{"-USED", "Used", func(r *capacity.Row) (kinds.Amount, bool) { return r.Used, r.Measured > 0 }}
-	unused      = sum{"-UNUSED", "Unused", func(r *capacity.Row) (kinds.Amount, bool) { return r.Unused, r.Measured > 0 }}
+	allocatable = sum{"/A", "Allocatable", exact, func(r *capacity.Row) (kinds.Amount, bool) { return r.Allocatable, !r.IsVirtual() }}
+	requested   = sum{"/R", "Requested", atLeast, func(r *capacity.Row) (kinds.Amount, bool) { return r.Requested, true }}
+	limits      = sum{"/L", "Limit", atLeast, func(r *capacity.Row) (kinds.Amount, bool) { return r.Limits, true }}
+	free        = sum{"-FREE", "Free", atMost, func(r *capacity.Row) (kinds.Amount, bool) { return r.Free, !r.IsVirtual() }}
+	used        = sum{"-USED", "Used", exact, func(r *capacity.Row) (kinds.Amount, bool) { return r.Used, r.Measured > 0 }}
+	unused      = sum{"-UNUSED", "Unused", exact, func(r *capacity.Row) (kinds.Amount, bool) { return r.Unused, r.Measured > 0 }}
 )
 
 func (r resource) column(s sum, priority int) list.Column {
-	return list.Quantity(r.title+s.suffix, r.field(s.name), func(row *capacity.Row) (int64, bool) {
+	return s.bound.mark(list.Quantity(r.title+s.suffix, r.field(s.name), func(row *capacity.Row) (int64, bool) {
 		amount, known := s.of(row)
 		return r.of(amount), known
-	}, r.show).WithPriority(priority)
+	}, r.show)).WithPriority(priority)
 }
 
 // loadColumn has the requests, coloured by their share of the allocatable amount.
@@ -62,7 +63,7 @@ func (r resource) loadColumn() list.Column {
 		text, style := plain(row, now)
 		sums := row.(*capacity.Row)
 
-		if load := chart.LoadStyle(float64(r.of(sums.Requested)) / float64(max(1, r.of(sums.Allocatable)))); load != theme.Good {
+		if load := chart.LoadStyle(float64(r.of(sums.Requested)) / float64(max(1, r.of(sums.Allocatable)))); load != theme.Good && !sums.IsVirtual() {
 			style = load
 		}
 		return text, style
@@ -105,7 +106,7 @@ func (p *capacityList) columns() []list.Column {
 	hasUsage := func() bool { return p.optionalColumns().usage }
 	hasGPUs := func() bool { return p.optionalColumns().gpus }
 
-	podCount := countColumn("PODS", "pods", func(r *capacity.Row) int { return int(r.Requested.Pods) })
+	podCount := atLeast.mark(countColumn("PODS", "pods", func(r *capacity.Row) int { return int(r.Requested.Pods) }))
 	columns := p.nameColumns()
 
 	if p.by().IsOfNodes() {
@@ -131,7 +132,7 @@ func (p *capacityList) columns() []list.Column {
 		return r.Storage, table != nil && table.HasStorage
 	}, figure.AppendMemory)
 
-	return append(columns, hiddenUnless(func() bool { return p.optionalColumns().storage }, storage.WithPriority(5))...)
+	return append(columns, hiddenUnless(func() bool { return p.optionalColumns().storage }, atLeast.mark(storage).WithPriority(5))...)
 }
 
 func (p *capacityList) nameColumns() []list.Column {
@@ -139,7 +140,10 @@ func (p *capacityList) nameColumns() []list.Column {
 
 	switch p.by() {
 	case capacity.Nodes:
-		return []list.Column{name, list.Styled("STATUS", "status", describeAvailability).WithWidth(11)}
+		status := list.Styled("STATUS", "status", describeAvailability).WithWidth(11)
+		status.Value = func(r feed.Row) any { return string(r.(*capacity.Row).Availability) }
+
+		return []list.Column{name, status}
 	case capacity.Namespaces:
 		return []list.Column{name}
 	case capacity.Workloads:
@@ -156,6 +160,10 @@ func (p *capacityList) nameColumns() []list.Column {
 }
 
 func describeAvailability(r *capacity.Row) (string, theme.Style) {
+	if isOpen := r.Availability != capacity.NotReady && r.Availability != capacity.Cordoned; r.IsVirtual() && isOpen {
+		return "virtual", theme.Dim
+	}
+
 	return string(r.Availability), map[capacity.Availability]theme.Style{
 		capacity.Schedulable: theme.Good, capacity.NotReady: theme.Bad, capacity.MaxPods: theme.Warn,
 		capacity.Cordoned: theme.Dim, capacity.Tainted: theme.Dim,

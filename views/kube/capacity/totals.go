@@ -19,7 +19,10 @@ const leastForTotals = 10
 func (p *capacityList) totalsOf(r resource, total *capacity.Row) []string {
 	facts := []string{r.format(total.Requested) + " requested"}
 	if p.by().IsOfNodes() {
-		facts = []string{r.format(total.Free) + " free", r.format(total.Requested) + " of " + r.format(total.Allocatable) + " requested"}
+		facts = []string{
+			atMost.of(total, r.format(total.Free)) + " free",
+			atLeast.of(total, r.format(total.Requested)) + " of " + r.format(total.Allocatable) + " requested",
+		}
 	}
 
 	add := func(applies bool, fact string) {
@@ -29,12 +32,13 @@ func (p *capacityList) totalsOf(r resource, total *capacity.Row) []string {
 	}
 
 	unschedulable := total.Allocatable.Sub(total.Requested).Sub(total.Free)
-	add(r.of(unschedulable) > 0, r.format(unschedulable)+" unschedulable")
+	add(r.of(total.OnVirtual) > 0, atLeast.of(total, r.format(total.OnVirtual))+" on virtual nodes")
+	add(r.of(unschedulable) > 0 && !total.IsPartial, r.format(unschedulable)+" unschedulable")
 	add(total.Measured > 0, r.format(total.Used)+" used")
 	add(total.Measured > 0 && !p.by().IsOfNodes(), r.format(total.Unused)+" unused")
-	add(r.of(total.Tainted) > 0, r.format(total.Tainted)+" free with tolerations")
+	add(r.of(total.Tainted) > 0, atMost.of(total, r.format(total.Tainted))+" free with tolerations")
 	add(total.Schedulable > 1, "at most "+r.format(total.Largest)+" on one node")
-	add(true, "limits "+r.format(total.Limits))
+	add(true, "limits "+atLeast.of(total, r.format(total.Limits)))
 
 	return facts
 }
@@ -49,18 +53,19 @@ func (p *capacityList) countTotals(total *capacity.Row) []string {
 
 	noun := "pod"
 	if p.by().IsOfNodes() {
-		noun, all = "node", total.Nodes
+		noun, all = "node", total.Nodes-total.Virtual
 		facts = []string{
-			fmt.Sprintf("%s of %s schedulable", figure.Count(total.Schedulable), figure.Plural(total.Nodes, "node")),
-			facts[0] + ", " + figure.Count(int(total.Free.Pods)) + " slots free",
+			fmt.Sprintf("%s of %s schedulable", figure.Count(total.Schedulable), figure.Plural(all, "node")),
+			atLeast.of(total, facts[0]) + ", " + atMost.of(total, figure.Count(int(total.Free.Pods))) + " slots free",
 		}
 	}
 
-	add(total.Pending > 0, figure.Count(total.Pending)+" pending")
+	add(total.Virtual > 0, figure.Plural(total.Virtual, "virtual node"))
+	add(total.Pending > 0, atLeast.of(total, figure.Count(total.Pending))+" pending")
 	add(total.Measured > 0 && total.Measured < all, "metrics for "+figure.Count(total.Measured)+" of "+figure.Plural(all, noun))
-	add(total.Allocatable.GPUs > 0, gpus.format(total.Free)+" of "+figure.Plural(int(total.Allocatable.GPUs), "GPU")+" free")
+	add(total.Allocatable.GPUs > 0, atMost.of(total, gpus.format(total.Free))+" of "+figure.Plural(int(total.Allocatable.GPUs), "GPU")+" free")
 	add(total.Allocatable.GPUs == 0 && total.Requested.GPUs > 0, figure.Plural(int(total.Requested.GPUs), "GPU"))
-	add(total.Storage > 0 && p.by().IsOfNodes(), figure.Memory(total.Storage)+" in mounted PVCs")
+	add(total.Storage > 0 && p.by().IsOfNodes(), atLeast.of(total, figure.Memory(total.Storage))+" in mounted PVCs")
 	add(total.Storage > 0 && !p.by().IsOfNodes(), figure.Memory(total.Storage)+" in PVCs")
 
 	return facts
@@ -96,7 +101,7 @@ func (p *capacityList) drawTotals(a draw.Area) int {
 		a.Text(2, 1+i, theme.Header, safe.String(r.title))
 
 		parts, whole := p.barOf(r, total)
-		if whole == 0 {
+		if whole == 0 || total.IsPartial { // the rest of a bar would look free
 			drawFacts(a, x, 1+i, p.totalsOf(r, total))
 			continue
 		}
