@@ -58,14 +58,12 @@ func lowersLimit(o *unstructured.Unstructured, input string) bool {
 }
 
 func previewRightSize(ctx context.Context, c *cluster.Cluster, _ actions.Target, before, after *unstructured.Unstructured) []string {
-	lines := rollout(before)
-
 	old, next := templatePod(ctx, c, before), templatePod(ctx, c, after)
 	if old == nil || next == nil {
-		return lines
+		return nil
 	}
 
-	lines = append(lines, warnOfNoRoom(ctx, c, old, next)...)
+	lines := warnOfNoRoom(ctx, c, old, next)
 
 	switch was, will := qos.ComputePodQOS(old), qos.ComputePodQOS(next); {
 	case was == will:

@@ -59,7 +59,7 @@ func (s *Survey) checkMaskedValues(_ context.Context, c Change) (Result, error) 
 	var gone, elsewhere []string
 	for _, edit := range edits.Between(writtenFields(c.Before).Object, writtenFields(c.After).Object) {
 		switch inField := fingerprints.FindAllString(fmt.Sprint(edits.At(before.Object, edit.Path)), -1); {
-		case dropped.HasAny(inField...) && !staysInRevision(c, edit):
+		case dropped.HasAny(inField...) && !staysInRevision(c, edit) && !mask.IsChecksum(edit.Path):
 			gone = append(gone, edit.Field())
 		case secrets.HasAny(inField...):
 			elsewhere = append(elsewhere, edit.Field())

@@ -25,7 +25,7 @@ func (r *Restore) listWrites(_ context.Context, _ *cluster.Cluster, _ actions.Ta
 }
 
 // deselectLosses leaves out what would destroy data, unless the user has selected it.
-// Replacing a Secret's values is what its restore is for; that only requires typing the name.
+// Replacing secret values is what a restore is for; that only requires typing the name.
 func (p *plan) deselectLosses(ctx context.Context) {
 	survey := loss.NewSurvey(p.live.cluster)
 
@@ -36,7 +36,7 @@ func (p *plan) deselectLosses(ctx context.Context) {
 		}
 
 		switch result, err := survey.Check(ctx, change); {
-		case len(result.Lost) > 0:
+		case result.LosesMoreThanValues():
 			it.deselect("would destroy data: " + strings.Join(result.Lost, " "))
 		case err != nil:
 			it.deselect("could not check for data loss: " + cluster.Explain(err))

@@ -63,6 +63,9 @@ func reserveStep(it *item) actions.Step {
 		Verb:   "patch",
 		Target: volume,
 		Do: func(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+			if err := r.CanKeep(); err != nil { // for the PVC, which follows
+				return "", err
+			}
 			return done, reserveVolume(ctx, c, r, it.target)
 		},
 		Verify: verifyThat(done, func(o *unstructured.Unstructured) bool {
@@ -86,6 +89,10 @@ func (e *execution) createStep(it *item) actions.Step {
 }
 
 func (e *execution) create(ctx context.Context, c *cluster.Cluster, r actions.Request, it *item) (string, error) {
+	if err := r.CanKeep(); err != nil {
+		return "", err
+	}
+
 	body := it.body.DeepCopy()
 	if it.afterOwner {
 		if err := it.addOwners(ctx, c, body); err != nil {
@@ -172,7 +179,9 @@ func (e *execution) overwrite(ctx context.Context, c *cluster.Cluster, r actions
 		it.requestClusterIPs(body)
 
 		r.Target.UID = string(now.GetUID())
-		kube.KeepChanged(r, now, body)
+		if err := kube.KeepChanged(r, now, body); err != nil {
+			return "", err
+		}
 
 		result, err := writeObject(ctx, c, r, body)
 		if !apierrors.IsConflict(err) || left == 1 {
