@@ -28,7 +28,7 @@ type removalWorld struct {
 func (w *removalWorld) addNode() *unstructured.Unstructured {
 	like := w.get(w.parse("{apiVersion: v1, kind: Node, metadata: {name: worker-a1}}"))
 	node := w.parse("{apiVersion: v1, kind: Node, metadata: {name: NS}, spec: {taints: [{key: reserved, effect: NoSchedule}]}}")
-	node.SetAnnotations(like.GetAnnotations())
+	node.SetLabels(like.GetLabels())
 	node.Object["status"] = like.Object["status"]
 
 	return w.create(node)
