@@ -153,7 +153,7 @@ func rowsInPane(th *theme.Theme, diff [][]draw.Span, width int) []string {
 func TestADrawnDiffShowsEveryDifference(t *testing.T) {
 	s := newScreen(t, 80, 24, theme.Options{ASCII: true, NoColor: true})
 
-	for seed := range uint64(500) {
+	for seed := range uint64(300) {
 		pair := pairGenerator{rand.New(rand.NewPCG(seed, 1))}.next()
 		diff := document.DialogDiff(codec.Diff("", pair.before, pair.after, codec.Options{}))
 

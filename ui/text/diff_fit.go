@@ -70,7 +70,7 @@ func truncate(line []draw.Span, width int) []draw.Span {
 
 // elideUnchanged keeps the beginning of a line, which names the field, and some text around each change.
 func elideUnchanged(line []draw.Span, width int) []draw.Span {
-	context := max(12, width/5)
+	before, after := max(20, width/4), max(6, width/12) // a name precedes its value
 	line = slices.Clone(line)
 
 	for i, span := range line {
@@ -78,11 +78,11 @@ func elideUnchanged(line []draw.Span, width int) []draw.Span {
 		case isChanged(span):
 		case i == 1:
 			indentation := len(text) - len(strings.TrimLeft(text, " "))
-			line[i].Text = elide(span.Text, indentation+max(20, width/4), context)
+			line[i].Text = elide(span.Text, indentation+before, before)
 		case i == len(line)-1:
-			line[i].Text = elide(span.Text, context, 0)
+			line[i].Text = elide(span.Text, after, 0)
 		default:
-			line[i].Text = elide(span.Text, context, context)
+			line[i].Text = elide(span.Text, after, before)
 		}
 	}
 

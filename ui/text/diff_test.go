@@ -20,7 +20,7 @@ func TestDiffRows(t *testing.T) {
 		"a word":            {"-return 200;\n+return 418;", "-return [200];\n+return [418];"},
 		"a trailing space":  {"-a\n+a ", "-a\n+a[·]"},
 		"CRLF":              {"-a\n+a\r", "-a\n+a[␍]"},
-		"indentation":       {"-\ta\n+  a", "-[␉]a\n+[··]a"},
+		"indentation":       {"-    \ta b;\n+      a b;", "-    [␉]a b;\n+    [··]a b;"},
 		"a Cyrillic letter": {"-web\n+w\u0435b", "-[web] (U+0065)\n+[w\u0435b] (U+0435)"},
 		"a line before it":  {"-port: 80\n+name: a\n+port: 81", "-port: [80]\n+name: a\n+port: [81]"},
 		"a header":          {"--- a\n+++ b\n--- c\n+-- d", "--- a\n+++ b\n--- [c]\n+-- [d]"},
@@ -32,7 +32,7 @@ func TestDiffRows(t *testing.T) {
 		},
 		"a huge line": {
 			"-opts: " + long + "1" + long + "\n+opts: " + long + "2" + long,
-			"-opts: xxxxxxxxxxxxxx…xxxxxxxxxxxx[1]xxxxxxxxxxxx…\n+opts: xxxxxxxxxxxxxx…xxxxxxxxxxxx[2]xxxxxxxxxxxx…",
+			"-opts: xxxxxxxxxxxxxx…xxxxxxxxxxxxxxxxxxxx[1]xxxxxx…\n+opts: xxxxxxxxxxxxxx…xxxxxxxxxxxxxxxxxxxx[2]xxxxxx…",
 		},
 	} {
 		var got strings.Builder

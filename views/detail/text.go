@@ -115,6 +115,9 @@ const (
 // preferred height of the rows, and percent their share of the width. ok is false if there is not enough space, or if there are no rows.
 // They then get the whole area.
 func (v *Text) Place(a draw.Area, n, lines, percent int) (rows, beside draw.Rect, ok bool) {
+	if v.paint == nil && !v.View.Wrapped() { // it was scrolled sideways while it filled the pane
+		v.View.SetWrap(true)
+	}
 	w, h, wide := a.W(), a.H(), cmp.Or(v.From, Wide)
 	t := max(leastTable, min(lines, h/2))
 	v.Wanted = w >= wide || h-t-1 >= leastPreview

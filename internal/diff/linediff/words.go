@@ -29,6 +29,12 @@ func Words(before, after string) []Replacement {
 	oldWords, oldStarts := splitWords(before)
 	newWords, newStarts := splitWords(after)
 
+	// Otherwise added indentation may be found at the line's beginning, away from the tab that it replaces.
+	for len(oldWords) > 0 && len(newWords) > 0 && oldWords[0] == newWords[0] {
+		oldWords, oldStarts = oldWords[1:], oldStarts[1:]
+		newWords, newStarts = newWords[1:], newStarts[1:]
+	}
+
 	var all []Replacement
 	for _, d := range lcs.DiffLines(oldWords, newWords) {
 		next := Replacement{Range{oldStarts[d.Start], oldStarts[d.End]}, Range{newStarts[d.ReplStart], newStarts[d.ReplEnd]}}
