@@ -148,7 +148,7 @@ func recommendationColumns() []list.Column {
 			list.Styled("ADVICE", "advice", func(r recommendation) (string, theme.Style) { return string(r.Advice), styles[r.Advice] }).WithWidth(6),
 			list.Number("REPLICAS", "replicas", func(r recommendation) int64 { return r.Workload.Replicas }).WithPriority(7),
 			list.Quantity("CPU-PEAK", "cpuPeakMilli", peak, figure.AppendCPU).WithPriority(1),
-			list.Quantity("CPU-HOUR", "cpuBusiestHourMilli", busiestHour, figure.AppendCPU).WithPriority(5),
+			list.Quantity("CPU-HOUR", "cpuBusiestHourMilli", busiestHour, figure.AppendCPU).WithPriority(6),
 		},
 		sizeColumns("CPU", "cpu%sMilli", "P95", func(r recommendation) rightsize.Size { return r.CPU }, figure.AppendCPU),
 		sizeColumns("MEM", "memory%sBytes", "Peak", func(r recommendation) rightsize.Size { return r.Memory }, figure.AppendMemory),
@@ -163,8 +163,13 @@ func sizeColumns(title, key, measure string, of func(recommendation) rightsize.S
 		return list.Quantity(title+strings.ToUpper(suffix), fmt.Sprintf(key, name), get, show)
 	}
 
+	usagePriority := 4
+	if title == "CPU" { // which also has a column for its peak
+		usagePriority++
+	}
+
 	return []list.Column{
-		column("-"+measure, measure, func(r recommendation) (int64, bool) { return of(r).Usage, r.Hours > 0 }).WithPriority(4),
+		column("-"+measure, measure, func(r recommendation) (int64, bool) { return of(r).Usage, r.Hours > 0 }).WithPriority(usagePriority),
 		column("/R", "Request", func(r recommendation) (int64, bool) { return of(r).Request, true }).WithPriority(0),
 		column("-NEW", "NewRequest", func(r recommendation) (int64, bool) { return of(r).NewRequest, r.Advice != rightsize.Skip }).WithPriority(0),
 		column("-FREED", "Freed", func(r recommendation) (int64, bool) { return of(r).Freed, r.Advice != rightsize.Skip }),
