@@ -21,7 +21,7 @@ func TestReleasedOutput(t *testing.T) {
 	env := envWithContexts(t, "eu", "{}", map[string]*testapi.Server{
 		"eu": startConfigMapServer(t, refuseNothing), "us": startConfigMapServer(t, refuseNothing),
 	})
-	files := strings.NewReplacer("HISTORY", releasedHistory, "DUMP", releasedDump)
+	files := strings.NewReplacer("HISTORY", releasedHistory, "DUMP", releasedDump, "RECORDING", releasedRecording)
 
 	for name, test := range map[string]struct{ command, fields string }{
 		"timeline":       {"timeline -n stored --source HISTORY -o json", "kind name type source manager revision"},
@@ -33,6 +33,11 @@ func TestReleasedOutput(t *testing.T) {
 		"contexts":       {"configmaps -A --contexts eu,us -o json", "context namespace name"},
 		"contexts-csv":   {"configmaps -A --contexts * -o csv", "CONTEXT NAMESPACE NAME"},
 		"dump-apps":      {"apps -A --source DUMP -o json", "namespace name verdict"},
+
+		"recording-state":    {"deployments -n stored --source RECORDING -o json", "name images uid"},
+		"recording-timeline": {"timeline cm/note -n stored --source RECORDING -o json", "name type source manager revision"},
+		"recording-deleted":  {"deleted -n stored --source RECORDING --filter gone -o json", "kind name"},
+		"recording-at":       {"configmaps -n stored --source RECORDING --at 12s -o json", "name uid"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

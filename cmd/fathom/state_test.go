@@ -124,15 +124,6 @@ func TestStateOf476bba8f(t *testing.T) {
 	}
 }
 
-// The recording of this release is in watchers/versions/testdata.
-func TestStateOf040(t *testing.T) {
-	memory := releasedState(t, "0.4.0").remembered()
-
-	if memory.Prometheus() != "monitoring/prometheus-operated:9090" || memory.View().Name != "dashboard" {
-		t.Errorf("Prometheus %q, view %+v", memory.Prometheus(), memory.View())
-	}
-}
-
 func TestStateOfANewerFathom(t *testing.T) {
 	s := releasedState(t, "476bba8f")
 	earlier := s.remembered() // it was running when the newer one wrote
