@@ -38,6 +38,8 @@ type Options struct {
 	Stdin    io.Reader               // read if the path is [Stdin]
 	// IsSnapshot looks at the first bytes of each file in an archive. If it is true, Open returns [ErrSnapshot].
 	IsSnapshot func(head []byte) bool
+	// OnFile is called with the untrusted name of each file, from one goroutine. It may be nil.
+	OnFile func(name string)
 
 	limits *limits // nil except in tests
 }

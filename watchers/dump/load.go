@@ -153,6 +153,10 @@ func (l *loader) unreadable(name string, err error) {
 
 // readFile returns only errors that end the whole dump.
 func (l *loader) readFile(ctx context.Context, f file) (err error) {
+	if l.options.OnFile != nil {
+		l.options.OnFile(f.name)
+	}
+
 	at := locate(f.path)
 	l.recognize(at, f.path)
 

@@ -43,7 +43,7 @@ func Open(ctx context.Context, path string, o FileOptions) (*Origin, error) {
 	return OfFile(ctx, path, o)
 }
 
-// OfDump returns the objects in a dump. Close it afterwards.
+// OfDump returns the objects in a dump or, if it has none, in a recording among its files. Close it afterwards.
 func OfDump(ctx context.Context, path string, o FileOptions) (*Origin, error) {
 	name := path
 	if path == dump.Stdin {
@@ -57,8 +57,13 @@ func OfDump(ctx context.Context, path string, o FileOptions) (*Origin, error) {
 	}
 
 	options := dump.Options{BuiltIn: BuiltIn(), WorkDir: o.WorkDir, Progress: o.Progress, Stdin: o.Stdin, IsSnapshot: snapfile.BeginsDatabase}
+	var recordings recordingsInside
+	options.OnFile = recordings.note
+
 	d, err := dump.Open(ctx, path, options)
 	switch {
+	case errors.Is(err, dump.ErrNoObjects) && len(recordings) > 0:
+		return recordings.open(ctx, path, o.WorkDir)
 	case errors.Is(err, dump.ErrNoObjects):
 		return nil, fmt.Errorf("%s is neither an etcd snapshot nor a cluster dump: %w", name, err)
 	case err != nil:

@@ -47,6 +47,11 @@ func OfRecording(dir string) (*Origin, error) {
 		return nil, fmt.Errorf("%s: %w", dir, err)
 	}
 
+	return lastStateOf(recording)
+}
+
+// lastStateOf takes over an open recording.
+func lastStateOf(recording *versions.Store) (*Origin, error) {
 	state, err := recording.Newest()
 	if err != nil {
 		recording.Close()

@@ -16,7 +16,6 @@ import (
 	"fathom/internal/private"
 	"fathom/watchers"
 	"fathom/watchers/dump"
-	"fathom/watchers/versions"
 )
 
 const (
@@ -106,7 +105,7 @@ func (ch *Chooser) file(ctx context.Context, typed string) (*Origin, error) {
 	}
 
 	modified := info.ModTime()
-	if versions.IsRecording(path) { // appending does not touch the directory
+	if holdsRecording(path) { // appending does not touch the directory
 		modified = time.Now()
 	}
 
