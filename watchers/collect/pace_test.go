@@ -1,11 +1,13 @@
 package collect
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"testing"
 	"time"
 
+	"fathom/watchers"
 	"fathom/watchers/versions"
 )
 
@@ -94,6 +96,42 @@ func TestAListFromBeforeARestoreIsDiscarded(t *testing.T) {
 
 		if slow := c.current.streams[2]; slow.version != "50" || slow.watch == nil {
 			t.Errorf("%+v", slow)
+		}
+	})
+}
+
+// pagedAPI has 100 pages of the group fruit, with one new object on each.
+type pagedAPI struct{ *fakeAPI }
+
+func (a pagedAPI) List(ctx context.Context, opt watchers.ListOptions) (watchers.Page, error) {
+	const object = `{"metadata":{"namespace":"shop","name":"x%d","uid":"%[1]d","resourceVersion":"1","creationTimestamp":%q}}`
+
+	page, err := a.fakeAPI.List(ctx, opt)
+	if number := len(opt.Continue); opt.GVR.Group == "fruit" && number < 100 {
+		page.Items = [][]byte{fmt.Appendf(nil, object, number, time.Now().Add(time.Second).Format(time.RFC3339))}
+		page.Continue = opt.Continue + "."
+	}
+
+	return page, err
+}
+
+func TestALongListLetsOthersPass(t *testing.T) {
+	withCollector(t, func(t *testing.T, api *fakeAPI, c *Collector) {
+		api.serveSlowly("fruit", 1, slowAfter/2)
+		api.serve("", "pods")
+		c.options.API = pagedAPI{api}
+
+		c.Collect("")
+		if pass(longestTurn); !isWatched(c, "pods", "") || isWatched(c, "fruit0", "") || !c.Status().Starting {
+			t.Errorf("during the list: %+v", c.Status())
+		}
+
+		pass(time.Minute)
+		created := 0
+		c.Stores()[0].Changes(t.Context(), &versions.Cursor{}, versions.Visitor{Change: func(versions.Change) { created++ }})
+
+		if created != 100 || !isWatched(c, "fruit0", "") {
+			t.Errorf("%d of 100 objects: %+v", created, c.Status())
 		}
 	})
 }
