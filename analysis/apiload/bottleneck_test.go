@@ -129,7 +129,7 @@ func TestRealMetrics(t *testing.T) {
 }
 
 func TestNoBottleneckIsOnlySaidOfWhatWasMeasured(t *testing.T) {
-	const none = "No bottleneck in 30 completed requests to this server."
+	const none = "No bottleneck in 30 completed resource requests to this server."
 	others := timed("etcd_request_duration_seconds", `type="pods"`, 4, 0.01) + `
 apiserver_flowcontrol_dispatched_requests_total{priority_level="low"} 30`
 
@@ -139,7 +139,7 @@ apiserver_flowcontrol_dispatched_requests_total{priority_level="low"} 30`
 	}{
 		none: {series: []string{requests("GET", "pods", 30, 0.1), others}},
 		none + " Not measured: etcd, priority levels.": {series: []string{requests("GET", "pods", 30, 0.1)}},
-		"Too few requests to judge: 2 measured, 30 needed.": {
+		"Too few resource requests to judge: 2 measured, 30 needed.": {
 			series: []string{requests("GET", "pods", 2, 0.1), requests("GET", "", 99, 0.1), others},
 		},
 		"/metrics took 24s to respond, and its figures do not show why. Check etcd.": {

@@ -28,7 +28,7 @@ func DescribeMeasured(load *apimetrics.Load) (text string, isClear bool) {
 	case load.SinceStart:
 		return "These are averages since the server's start; current rates need a second response.", false
 	case requests < enoughRequests:
-		return "Too few requests to judge: " + figure.Count(requests) + " measured, " + figure.Count(enoughRequests) + " needed.", false
+		return "Too few resource requests to judge: " + figure.Count(requests) + " measured, " + figure.Count(enoughRequests) + " needed.", false
 	}
 
 	// Webhooks are not among these, because a server that has called none has no such metrics.
@@ -40,7 +40,7 @@ func DescribeMeasured(load *apimetrics.Load) (text string, isClear bool) {
 		unmeasured = append(unmeasured, "priority levels")
 	}
 
-	text = "No bottleneck in " + figure.Plural(requests, "completed request") + " to this server."
+	text = "No bottleneck in " + figure.Plural(requests, "completed resource request") + " to this server."
 	if unmeasured != nil {
 		text += " Not measured: " + strings.Join(unmeasured, ", ") + "."
 	}

@@ -67,7 +67,7 @@ func (m *Monitor) Read(ctx context.Context, api Streamer) (*Load, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	if m.latest != nil && time.Since(m.latest.At) < FirstInterval {
+	if m.latest != nil && time.Since(m.latest.At)-m.latest.Waited < FirstInterval {
 		return m.latest, nil
 	}
 
@@ -78,12 +78,14 @@ func (m *Monitor) Read(ctx context.Context, api Streamer) (*Load, error) {
 	}
 	defer body.Close()
 
-	sample, err := Parse(body, time.Now())
+	// The server reads its counters at once, and then waits for its slowest collector, which asks etcd.
+	waited := time.Since(asked)
+	sample, err := Parse(body, asked)
 	if err != nil {
 		return nil, err
 	}
 
-	sample.Waited = sample.At.Sub(asked)
+	sample.Waited = waited
 	m.latest = m.Add(sample)
 	return m.latest, nil
 }

@@ -120,7 +120,7 @@ func TestOldFiguresAreStale(t *testing.T) {
 		delay.Store(int64(24 * time.Second))
 		after(10*time.Second, feed.Stale, "The current load is unknown")
 		after(20*time.Second, feed.Live, "/metrics took 24s")
-		after(longestLive, feed.Stale, "The current load is unknown")
+		after(5*time.Second, feed.Stale, "The current load is unknown. /metrics last took 24s")
 
 		delay.Store(0)
 		after(time.Minute, feed.Live, "No bottleneck")

@@ -83,7 +83,7 @@ func measure(ctx context.Context, env *views.Env, measurements chan<- *measureme
 
 		took := time.Since(began)
 		pause = min(max(apimetrics.Interval, 5*took), time.Minute) // a slow server is asked less often
-		m := &measurement{load: load, staleAt: time.Now().Add(min(pause+took+apimetrics.Interval, longestLive))}
+		m := &measurement{load: load, staleAt: began.Add(min(took+pause+took+apimetrics.Interval, longestLive))}
 
 		switch {
 		case ctx.Err() != nil:
@@ -109,7 +109,14 @@ func stalePage(load *apimetrics.Load, table apimetrics.Table) *page {
 	if p.bottleneck.Table == "" {
 		p.headline, p.style = "The current load is unknown.", theme.Warn
 	}
+	if load.Waited > apimetrics.Interval {
+		p.headline += " /metrics last took " + figure.Age(load.Waited) + " to respond."
+	}
 	p.facts = "These figures are from " + figure.Clock(load.At) + "; " + errOverdue.Error() + "."
+
+	for i := range p.graphs {
+		p.graphs[i].End = figure.Clock(load.At)
+	}
 
 	return p
 }
