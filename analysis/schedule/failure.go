@@ -218,11 +218,8 @@ func (f *Failure) Lines() []string {
 	if len(lines) == 1 {
 		lines = append(lines, "no pod needs another node.")
 	}
-	if f.disruption.slowsEvictions() {
-		lines = append(lines, "With most of a zone down, evictions slow to one node every 100s.")
-	}
 
-	return append(lines, describeDoubts(f.autoscaler, f.unchecked)...)
+	return slices.Concat(lines, f.disruption.describeEvictions(), describeDoubts(f.autoscaler, f.unchecked))
 }
 
 // DescribeUnknown returns a sentence if some outcomes are unknown.

@@ -105,7 +105,8 @@ func (d disruption) describeOutage() string {
 	}
 }
 
-// whyNoEviction says why a failed node would not get its NoExecute taint, or returns "".
+// whyNoEviction says why a failed node may not get its NoExecute taint, or returns "". Heartbeats expire seconds apart,
+// so the first nodes can still get it before the zone counts as disrupted.
 func (d disruption) whyNoEviction(node *corev1.Node) string {
 	isTainted := slices.ContainsFunc(node.Spec.Taints, func(taint corev1.Taint) bool { return taint.MatchTaint(&unreachable) })
 
@@ -119,14 +120,19 @@ func (d disruption) whyNoEviction(node *corev1.Node) string {
 	}
 }
 
-func (d disruption) slowsEvictions() bool {
+// describeEvictions returns a sentence if evictions would stop or slow down.
+func (d disruption) describeEvictions() (lines []string) {
 	for _, zone := range d.zones {
-		if zone.isHit && zone.isPartlyDisrupted() && zone.all > largeZoneThreshold {
-			return true
+		switch {
+		case !zone.isHit || !zone.isPartlyDisrupted():
+		case zone.all <= largeZoneThreshold:
+			return []string{"With most of a zone down, evictions stop, except on the nodes that fail first."}
+		default:
+			lines = []string{"With most of a zone down, evictions slow to one node every 100s."}
 		}
 	}
 
-	return false
+	return lines
 }
 
 // evictionDelay goes by the first matching toleration, as the taint eviction controller does.

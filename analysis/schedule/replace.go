@@ -152,7 +152,7 @@ func (s *simulation) askEviction(r *replacement) {
 		if r.delay, isEvicted = evictionDelay(r.Pod); !isEvicted {
 			r.heldBy = "never evicted"
 		}
-		r.heldBy = cmp.Or(r.heldBy, s.disruption.whyNoEviction(s.before.byName[r.Pod.Spec.NodeName].Node))
+		r.doubt(s.disruption.whyNoEviction(s.before.byName[r.Pod.Spec.NodeName].Node))
 	}
 
 	// Without a grace period, the API server deletes a pod without waiting for its kubelet.

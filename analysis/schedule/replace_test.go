@@ -167,7 +167,7 @@ func (s *scene) forecast(t *testing.T, command string) (lines []string) {
 }
 
 func TestEvictionsOnlySlowDownInALargeZone(t *testing.T) {
-	for size, want := range map[int]string{50: "web-1 waits", 51: "one node every 100s.\nweb-1 moves"} {
+	for size, want := range map[int]string{50: "web-1 unknown: evictions stop", 51: "one node every 100s.\nweb-1 moves"} {
 		s := read[scene]("{nodes: {spare: {}}, pods: [{name: web-1}]}")
 		for i := range size - 1 {
 			s.Nodes[fmt.Sprint("n", i)] = nil
