@@ -2,6 +2,7 @@ package schedule
 
 import (
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
@@ -19,6 +20,9 @@ func (s *simulation) askVolumes(r *replacement) {
 		case missing != "":
 			r.doubt(missing + " of volume " + v.Name + " not collected")
 			continue
+		case v.Ephemeral == nil && isRecreated(claim, r):
+			r.doubt("PVC " + claim.Name + " is Terminating, and will be replaced by an empty one")
+			continue
 		case v.Ephemeral != nil && claim != nil && !s.before.isProvisionedOnDemand(claim):
 			r.doubt("depends on where ephemeral volume " + v.Name + " is bound")
 			continue
@@ -33,6 +37,12 @@ func (s *simulation) askVolumes(r *replacement) {
 	}
 
 	r.next.Spec.Volumes = judged
+}
+
+// isRecreated reports whether a deleted PVC is from a StatefulSet's volumeClaimTemplates, and so named TEMPLATE-POD.
+func isRecreated(claim *corev1.PersistentVolumeClaim, r *replacement) bool {
+	isDeleted := claim != nil && claim.DeletionTimestamp != nil
+	return isDeleted && r.owner.Kind == "StatefulSet" && strings.HasSuffix(claim.Name, "-"+r.Pod.Name)
 }
 
 // findSharedVolumes doubts the pods that share a ReadWriteOnce volume, because the scheduler does not keep them together.
