@@ -11,7 +11,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
-	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
 	"fathom/cluster"
@@ -26,7 +25,7 @@ func ObjectClient(c *cluster.Cluster) (rest.Interface, error) {
 	if err != nil {
 		return nil, err
 	}
-	return k.CoreV1().RESTClient(), nil
+	return k.Core(), nil
 }
 
 // Path returns the path of the object, of one of its subresources, or, without a name, of all objects of its kind.
@@ -73,11 +72,11 @@ func Send(ctx context.Context, r *rest.Request) (*unstructured.Unstructured, err
 }
 
 // KubeOf returns the guarded client of the API server.
-func KubeOf(c *cluster.Cluster) (kubernetes.Interface, error) {
+func KubeOf(c *cluster.Cluster) (*cluster.REST, error) {
 	if c.Kube() == nil {
 		return nil, Unsent(errors.New("no API server connection: start fathom with a kubeconfig"))
 	}
-	return c.Kube().Typed(), nil
+	return c.Kube().REST(), nil
 }
 
 // Typed converts an object that the API server has sent or accepted.

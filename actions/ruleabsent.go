@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"fathom/cluster"
+	"fathom/cluster/typed"
 	"fathom/internal/config/settings"
 )
 
@@ -35,7 +36,7 @@ func (s Set) Absent(ctx context.Context, k *cluster.Kube, rules []settings.Rule)
 	if patterns == nil {
 		return absent
 	}
-	all, err := ListAll[*corev1.Namespace](ctx, "the namespaces", k.Typed().CoreV1().Namespaces().List)
+	all, err := ListAll[*corev1.Namespace](ctx, "the namespaces", typed.CoreV1(k.REST()).Namespaces().List)
 	for _, p := range patterns {
 		if err == nil && p.Value != "all" && !slices.ContainsFunc(all, func(ns *corev1.Namespace) bool { return Matches(p.Value, ns.Name) }) {
 			absent = append(absent, settings.Text{Value: "namespace " + p.Value, Line: p.Line})

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	authv1 "k8s.io/api/authorization/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 )
 
 // Access is a question to the API server's authorizer (SelfSubjectAccessReview).
@@ -67,7 +67,8 @@ func (k *Kube) CanNow(ctx context.Context, a Access) (Decision, error) {
 	if a.Path != "" {
 		review.Spec = authv1.SelfSubjectAccessReviewSpec{NonResourceAttributes: &authv1.NonResourceAttributes{Verb: a.Verb, Path: a.Path}}
 	}
-	res, err := k.typed.AuthorizationV1().SelfSubjectAccessReviews().Create(ctx, review, metav1.CreateOptions{})
+	res := &authv1.SelfSubjectAccessReview{}
+	err := k.review(ctx, authv1.GroupName, "selfsubjectaccessreviews", review, res)
 	if err != nil {
 		return Decision{}, fmt.Errorf("checking permission to %s: %w", a, err)
 	}
@@ -79,9 +80,15 @@ func (k *Kube) CanNow(ctx context.Context, a Access) (Decision, error) {
 // Rules asks what the user may do in a namespace (SelfSubjectRulesReview).
 func (k *Kube) Rules(ctx context.Context, namespace string) (authv1.SubjectRulesReviewStatus, error) {
 	review := &authv1.SelfSubjectRulesReview{Spec: authv1.SelfSubjectRulesReviewSpec{Namespace: namespace}}
-	res, err := k.typed.AuthorizationV1().SelfSubjectRulesReviews().Create(ctx, review, metav1.CreateOptions{})
+	res := &authv1.SelfSubjectRulesReview{}
+	err := k.review(ctx, authv1.GroupName, "selfsubjectrulesreviews", review, res)
 	if err != nil {
 		return authv1.SubjectRulesReviewStatus{}, err
 	}
 	return res.Status, nil
+}
+
+// review asks the API server a question about the user.
+func (k *Kube) review(ctx context.Context, group, resource string, question, answer runtime.Object) error {
+	return k.rest.Group(group, "v1").Post().UseProtobufAsDefault().Resource(resource).Body(question).Do(ctx).Into(answer)
 }

@@ -45,7 +45,7 @@ func (k *Kube) Served(ctx context.Context, gvr schema.GroupVersionResource, name
 
 // Schemas returns the OpenAPI schemas of an API group, by name.
 func (k *Kube) Schemas(ctx context.Context, gv schema.GroupVersion) (map[string]any, error) {
-	raw, err := k.typed.CoreV1().RESTClient().Get().AbsPath("/openapi/v3", APIPath(gv)).SetHeader("Accept", "application/json").Do(ctx).Raw()
+	raw, err := k.rest.Core().Get().AbsPath("/openapi/v3", APIPath(gv)).SetHeader("Accept", "application/json").Do(ctx).Raw()
 	if err != nil {
 		return nil, fmt.Errorf("reading OpenAPI schemas for %s: %w", gv, err)
 	}
@@ -62,7 +62,8 @@ func (k *Kube) Schemas(ctx context.Context, gv schema.GroupVersion) (map[string]
 
 // User returns as whom the API server knows fathom.
 func (k *Kube) User(ctx context.Context) (authnv1.UserInfo, error) {
-	review, err := k.typed.AuthenticationV1().SelfSubjectReviews().Create(ctx, &authnv1.SelfSubjectReview{}, metav1.CreateOptions{})
+	review := &authnv1.SelfSubjectReview{}
+	err := k.review(ctx, authnv1.GroupName, "selfsubjectreviews", &authnv1.SelfSubjectReview{}, review)
 	return cmp.Or(review, &authnv1.SelfSubjectReview{}).Status.UserInfo, err
 }
 

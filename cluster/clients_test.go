@@ -26,6 +26,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
+	appsv1client "k8s.io/client-go/kubernetes/typed/apps/v1"
+	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 	"k8s.io/client-go/tools/remotecommand"
@@ -97,23 +99,23 @@ func TestReadOnlyClients(t *testing.T) {
 		gvr := schema.GroupVersionResource{Version: "v1", Resource: "pods"}
 		del := metav1.DeleteOptions{}
 		for name, call := range map[string]func() error{
-			"typed delete":   func() error { return kube.Typed().CoreV1().Pods("a").Delete(ctx, "b", del) },
+			"typed delete":   func() error { return corev1client.New(kube.REST().Core()).Pods("a").Delete(ctx, "b", del) },
 			"copied delete":  func() error { return again.CoreV1().Pods("a").Delete(ctx, "b", del) },
 			"dynamic delete": func() error { return kube.Dynamic().Resource(gvr).Namespace("a").Delete(ctx, "b", del) },
 			"patch": func() error {
-				_, err := kube.Typed().CoreV1().Nodes().Patch(ctx, "n", types.MergePatchType, []byte("{}"), metav1.PatchOptions{})
+				_, err := corev1client.New(kube.REST().Core()).Nodes().Patch(ctx, "n", types.MergePatchType, []byte("{}"), metav1.PatchOptions{})
 				return err
 			},
 			"create": func() error {
-				_, err := kube.Typed().CoreV1().ConfigMaps("a").Create(ctx, &corev1.ConfigMap{}, metav1.CreateOptions{})
+				_, err := corev1client.New(kube.REST().Core()).ConfigMaps("a").Create(ctx, &corev1.ConfigMap{}, metav1.CreateOptions{})
 				return err
 			},
 			"scale": func() error {
-				_, err := kube.Typed().AppsV1().Deployments("a").Patch(ctx, "d", types.MergePatchType, []byte("{}"), metav1.PatchOptions{}, "scale")
+				_, err := appsv1client.New(kube.REST().Group("apps", "v1")).Deployments("a").Patch(ctx, "d", types.MergePatchType, []byte("{}"), metav1.PatchOptions{}, "scale")
 				return err
 			},
 			"REST client": func() error {
-				return kube.Typed().AppsV1().RESTClient().Delete().Namespace("a").Resource("deployments").Name("d").Do(ctx).Error()
+				return kube.REST().Group("apps", "v1").Delete().Namespace("a").Resource("deployments").Name("d").Do(ctx).Error()
 			},
 			"SPDY exec": func() error { return exec(remotecommand.NewSPDYExecutor(kube.Config(), "POST", at("exec"))) },
 			"WebSocket exec": func() error {
@@ -129,7 +131,7 @@ func TestReadOnlyClients(t *testing.T) {
 				return err
 			},
 			"proxy by GET": func() error {
-				_, err := kube.Typed().CoreV1().Services("a").ProxyGet("http", "s", "80", "/", nil).DoRaw(ctx)
+				_, err := corev1client.New(kube.REST().Core()).Services("a").ProxyGet("http", "s", "80", "/", nil).DoRaw(ctx)
 				return err
 			},
 			"another server": func() error {

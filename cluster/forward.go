@@ -20,7 +20,7 @@ func (k *Kube) Forward(ctx context.Context, namespace, pod, auditID string) (htt
 	defer cancel()
 	cfg := k.Config()
 	cfg.Wrap(func(rt http.RoundTripper) http.RoundTripper { return within{ctx, auditID, rt} })
-	url := k.Typed().CoreV1().RESTClient().Post().Resource("pods").Namespace(namespace).Name(pod).SubResource("portforward").URL()
+	url := k.REST().Core().Post().Resource("pods").Namespace(namespace).Name(pod).SubResource("portforward").URL()
 	rt, upgrader, err := spdy.RoundTripperFor(cfg)
 	if err != nil {
 		return nil, err

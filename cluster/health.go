@@ -22,7 +22,7 @@ func (k *Kube) Probe(ctx context.Context) error {
 }
 
 func (k *Kube) get(path string) *rest.Request {
-	return k.typed.Discovery().RESTClient().Get().AbsPath(path).MaxRetries(0)
+	return k.rest.Root().Get().AbsPath(path).MaxRetries(0)
 }
 
 // Check is one line of a verbose health endpoint.

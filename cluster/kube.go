@@ -10,7 +10,6 @@ import (
 	utilcache "k8s.io/apimachinery/pkg/util/cache"
 	utilnet "k8s.io/apimachinery/pkg/util/net"
 	"k8s.io/client-go/dynamic"
-	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
 	"fathom/cluster/credentials"
@@ -25,7 +24,7 @@ type Kube struct {
 	cfg    *rest.Config
 	server *url.URL
 	http   *http.Client
-	typed  *kubernetes.Clientset
+	rest   *REST
 	dyn    *dynamic.DynamicClient
 	cert   ClientCertificate     // our client certificate, if the kubeconfig has one
 	login  *credentials.Provider // nil if client-go handles the credentials
@@ -55,7 +54,7 @@ func newKube(cfg *rest.Config, g *guard.Guard, log io.Writer) (*Kube, error) {
 	if k.http, err = k.ClientFor(cfg); err != nil {
 		return nil, err
 	}
-	if k.typed, err = kubernetes.NewForConfigAndClient(cfg, k.http); err != nil {
+	if k.rest, err = NewREST(cfg, k.http); err != nil {
 		return nil, err
 	}
 	if k.dyn, err = dynamic.NewForConfigAndClient(dynamic.ConfigFor(cfg), k.http); err != nil {
@@ -89,8 +88,8 @@ func (k *Kube) HTTP() *http.Client { return k.http }
 // Server returns the URL of the API server, including its path.
 func (k *Kube) Server() *url.URL { return new(*k.server) }
 
-// Typed returns the client for built-in kinds. It uses protobuf.
-func (k *Kube) Typed() kubernetes.Interface { return k.typed }
+// REST returns the clients for built-in kinds.
+func (k *Kube) REST() *REST { return k.rest }
 
 // Dynamic returns the client for unstructured objects of any kind.
 func (k *Kube) Dynamic() dynamic.Interface { return k.dyn }

@@ -31,7 +31,7 @@ func (k *Kube) EachOfKind(ctx context.Context, kind schema.GroupVersionKind, nam
 		if err != nil {
 			return nil, err
 		}
-		return list, k.typed.CoreV1().RESTClient().Get().UseProtobufAsDefault().AbsPath(APIPath(kind.GroupVersion())).
+		return list, k.rest.Core().Get().UseProtobufAsDefault().AbsPath(APIPath(kind.GroupVersion())).
 			NamespaceIfScoped(namespace, namespace != "").Resource(gvr.Resource).VersionedParams(&o, scheme.ParameterCodec).Do(ctx).Into(list)
 	}, add)
 }

@@ -179,7 +179,8 @@ func (c *Cluster) NamespaceUID(ctx context.Context, name string) (string, error)
 	if c.kube == nil {
 		return "", errors.New("no API server configured")
 	}
-	ns, err := c.kube.typed.CoreV1().Namespaces().Get(ctx, name, metav1.GetOptions{})
+	ns := &corev1.Namespace{}
+	err := c.kube.rest.Core().Get().UseProtobufAsDefault().Resource("namespaces").Name(name).Do(ctx).Into(ns)
 	if err == nil && ns.UID == "" {
 		err = apierrors.NewNotFound(corev1.Resource("namespaces"), name)
 	}

@@ -131,7 +131,7 @@ func (k *Kube) Resources(ctx context.Context) (*Resources, error) {
 	if c := k.resources.cur; c != nil && time.Since(c.At) < resourcesTTL {
 		return c, nil
 	}
-	r, err := Discover(ctx, k.typed.Discovery())
+	r, err := Discover(ctx, k.rest)
 	if err == nil {
 		k.resources.cur = r
 	}
@@ -148,10 +148,10 @@ func (k *Kube) ResourcesNow(ctx context.Context) (*Resources, error) {
 
 // Discover asks an API server which resources can be listed. Groups that could not be discovered are in Partial. It
 // returns an error only if nothing could be discovered.
-func Discover(ctx context.Context, d discovery.DiscoveryInterface) (*Resources, error) {
+func Discover(ctx context.Context, r *REST) (*Resources, error) {
 	ctx, cancel := context.WithTimeout(ctx, 3*CallTimeout)
 	defer cancel()
-	lists, err := discovery.ServerPreferredResourcesWithContext(ctx, discovery.ToDiscoveryInterfaceWithContext(d))
+	lists, err := discovery.ServerPreferredResourcesWithContext(ctx, discovery.ToDiscoveryInterfaceWithContext(discovery.NewDiscoveryClient(r.Root())))
 	out := &Resources{At: time.Now()}
 	if failed, ok := discovery.GroupDiscoveryFailedErrorGroups(err); ok {
 		for gv, err := range failed {

@@ -12,7 +12,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/util/connrotation"
@@ -28,7 +27,7 @@ type apiServer struct {
 	// conns dials the TCP connections. Watches, lists and heartbeats share them (HTTP/2), so an answered heartbeat
 	// proves that the watches' connection works, and a dead connection can be closed for all of them.
 	conns *connrotation.Dialer
-	typed *kubernetes.Clientset
+	rest  *cluster.REST
 	raw   *rest.RESTClient // for answers that are decoded in this package
 	beat  *heartbeat
 	heard heard // when the server last sent anything
@@ -59,7 +58,7 @@ func newAPIServer(h *Hub, cfg *rest.Config) (*apiServer, error) {
 	if a.raw, err = rest.UnversionedRESTClientForConfigAndClient(c, client); err != nil {
 		return nil, err
 	}
-	a.typed, err = kubernetes.NewForConfigAndClient(c, client)
+	a.rest, err = cluster.NewREST(c, client)
 	return a, err
 }
 
@@ -144,5 +143,5 @@ func (a *apiServer) listPage(ctx context.Context, opt ListOptions, params *metav
 
 // Resources implements Origin.
 func (a *apiServer) Resources(ctx context.Context) (*cluster.Resources, error) {
-	return cluster.Discover(ctx, a.typed.Discovery())
+	return cluster.Discover(ctx, a.rest)
 }

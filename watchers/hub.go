@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
+	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
@@ -151,11 +151,11 @@ func (h *Hub) APIHealth() Health {
 
 // Client returns a client that uses the hub's connections, so that the heartbeat covers its requests. It is nil without
 // an API server.
-func (h *Hub) Client() kubernetes.Interface {
+func (h *Hub) Client() *cluster.REST {
 	if h.api == nil {
 		return nil
 	}
-	return h.api.typed
+	return h.api.rest
 }
 
 // Mounts returns what kubelets have said of volumes.

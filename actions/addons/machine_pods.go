@@ -9,6 +9,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/loss"
 	"fathom/cluster"
+	"fathom/cluster/typed"
 )
 
 // listEndedPods implements [loss.Writes]. A VM that stops or restarts loses its launcher pod, which holds its PVCs.
@@ -19,7 +20,7 @@ func (v verb) listEndedPods(ctx context.Context, c *cluster.Cluster, t actions.T
 
 	launchers, err := actions.ListAll[*corev1.Pod](ctx, "the pods", func(ctx context.Context, options metav1.ListOptions) (*corev1.PodList, error) {
 		options.LabelSelector = "kubevirt.io=virt-launcher"
-		return c.Kube().Typed().CoreV1().Pods(t.Namespace).List(ctx, options)
+		return typed.CoreV1(c.Kube().REST()).Pods(t.Namespace).List(ctx, options)
 	})
 
 	change := loss.Change{Target: t, EndsUnread: err}

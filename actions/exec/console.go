@@ -58,7 +58,7 @@ func (t Terminal) serial(ctx context.Context, k *cluster.Kube, r actions.Request
 	if err != nil {
 		return err
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, k.Typed().CoreV1().RESTClient().Get().AbsPath(instance.Path("console")...).URL().String(), nil)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, k.REST().Core().Get().AbsPath(instance.Path("console")...).URL().String(), nil)
 	if err != nil {
 		return err
 	}

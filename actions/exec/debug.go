@@ -134,7 +134,7 @@ func addDebug(ctx context.Context, c *cluster.Cluster, r actions.Request, contai
 	}
 	// With the UID, the API server answers 409 or 422 if it is a different pod.
 	body := map[string]any{"metadata": map[string]string{"uid": r.Target.UID}, "spec": map[string]any{"ephemeralContainers": []corev1.EphemeralContainer{e}}}
-	return e, actions.Patch(ctx, c.Kube().Typed().CoreV1().RESTClient(), types.StrategicMergePatchType, r, []string{"ephemeralcontainers"}, body)
+	return e, actions.Patch(ctx, c.Kube().REST().Core(), types.StrategicMergePatchType, r, []string{"ephemeralcontainers"}, body)
 }
 
 // userOf returns the user of a container, which can read its files. If only the image says who that is, it is nobody, because most images

@@ -18,6 +18,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/kube"
 	"fathom/cluster"
+	"fathom/cluster/typed"
 	"fathom/internal/nodetype"
 	"fathom/internal/run"
 )
@@ -60,7 +61,7 @@ func NodeShell(image string) actions.Action {
 		Preview: previewNodeShell, Do: doNodeShell,
 		Verify: func(ctx context.Context, c *cluster.Cluster, r actions.Request) (actions.Status, string, error) {
 			return actions.Settle(ctx, func(ctx context.Context) (actions.Status, string, error) {
-				_, err := c.Kube().Typed().BatchV1().Jobs(nodeShellNamespace).Get(ctx, nodeJob(r.AuditID), metav1.GetOptions{})
+				_, err := typed.BatchV1(c.Kube().REST()).Jobs(nodeShellNamespace).Get(ctx, nodeJob(r.AuditID), metav1.GetOptions{})
 				if apierrors.IsNotFound(err) {
 					return actions.Unknown, "the node shell Job does not exist", nil
 				}
@@ -128,7 +129,7 @@ func createNodeJob(ctx context.Context, c *cluster.Cluster, r actions.Request) e
 			}},
 		},
 	}
-	return actions.Write(c.Kube().Typed().BatchV1().RESTClient().Post().Namespace(nodeShellNamespace).Resource("jobs").Body(job), r).Do(ctx).Error()
+	return actions.Write(c.Kube().REST().Group("batch", "v1").Post().Namespace(nodeShellNamespace).Resource("jobs").Body(job), r).Do(ctx).Error()
 }
 
 func nodeJobOf(auditID string) actions.Target {
@@ -177,7 +178,7 @@ func extend(ctx context.Context, c *cluster.Cluster, job actions.Request, every 
 	for began := time.Now(); run.Sleep(ctx, every, nil); {
 		deadline := map[string]any{"spec": map[string]any{"activeDeadlineSeconds": int64((time.Since(began) + aloneFor).Seconds())}}
 		// If it fails, the next attempt is early enough.
-		_ = actions.Patch(ctx, c.Kube().Typed().BatchV1().RESTClient(), types.MergePatchType, job, nil, deadline)
+		_ = actions.Patch(ctx, c.Kube().REST().Group("batch", "v1"), types.MergePatchType, job, nil, deadline)
 	}
 }
 
@@ -186,7 +187,7 @@ func EndNodeShell(ctx context.Context, r *actions.Runner, auditID string) action
 	job := nodeJobOf(auditID)
 	return r.RunUnasked(ctx, endNodeShell(), job, nil, func(ctx context.Context, req actions.Request) actions.Outcome {
 		with := &metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationBackground)}
-		err := actions.Write(r.Cluster().Kube().Typed().BatchV1().RESTClient().Delete().Namespace(job.Namespace).Resource(job.Resource).Name(job.Name).Body(with), req).Do(ctx).Error()
+		err := actions.Write(r.Cluster().Kube().REST().Group("batch", "v1").Delete().Namespace(job.Namespace).Resource(job.Resource).Name(job.Name).Body(with), req).Do(ctx).Error()
 		if err != nil && !apierrors.IsNotFound(err) {
 			return actions.OutcomeOf(err)
 		}
@@ -197,7 +198,7 @@ func EndNodeShell(ctx context.Context, r *actions.Runner, auditID string) action
 
 // podOfJob waits until a Job has a pod, or an event says why it cannot have one.
 func podOfJob(ctx context.Context, c *cluster.Cluster, job actions.Target) (*corev1.Pod, error) {
-	core := c.Kube().Typed().CoreV1()
+	core := typed.CoreV1(c.Kube().REST())
 	for {
 		pods, err := actions.Read(ctx, job.String(), func(ctx context.Context) (*corev1.PodList, error) {
 			return core.Pods(job.Namespace).List(ctx, metav1.ListOptions{LabelSelector: batchv1.JobNameLabel + "=" + job.Name})

@@ -21,7 +21,7 @@ func streams(k *cluster.Kube, r actions.Request, options runtime.Object, opened 
 	if _, ok := options.(*corev1.PodAttachOptions); ok {
 		subresource = "attach"
 	}
-	url := k.Typed().CoreV1().RESTClient().Post().Namespace(r.Target.Namespace).Resource("pods").Name(r.Target.Name).SubResource(subresource).
+	url := k.REST().Core().Post().Namespace(r.Target.Namespace).Resource("pods").Name(r.Target.Name).SubResource(subresource).
 		VersionedParams(options, scheme.ParameterCodec).URL()
 	cfg := k.Config()
 	cfg.Wrap(func(rt http.RoundTripper) http.RoundTripper { return upgraded{rt, r.AuditID, opened} })

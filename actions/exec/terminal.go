@@ -22,6 +22,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/kube"
 	"fathom/cluster"
+	"fathom/cluster/typed"
 	"fathom/internal/nodetype"
 	"fathom/internal/run"
 )
@@ -133,7 +134,7 @@ func runsOnWindows(ctx context.Context, in *cluster.Cluster, pod *corev1.Pod) bo
 	ctx, cancel := context.WithTimeout(ctx, nodePatience)
 	defer cancel()
 
-	node, err := in.Kube().Typed().CoreV1().Nodes().Get(ctx, pod.Spec.NodeName, metav1.GetOptions{})
+	node, err := typed.CoreV1(in.Kube().REST()).Nodes().Get(ctx, pod.Spec.NodeName, metav1.GetOptions{})
 	return err == nil && nodetype.IsWindows(labels.Set(node.Labels))
 }
 

@@ -21,6 +21,7 @@ import (
 	"k8s.io/streaming/pkg/httpstream"
 
 	"fathom/cluster"
+	"fathom/cluster/typed"
 	"fathom/internal/run"
 )
 
@@ -56,7 +57,7 @@ func New(g *run.Group, c *cluster.Cluster) *Forwards {
 		},
 		dial: k.Forward,
 		uid: func(ctx context.Context, namespace string) (string, error) {
-			ns, err := k.Typed().CoreV1().Namespaces().Get(ctx, namespace, metav1.GetOptions{})
+			ns, err := typed.CoreV1(k.REST()).Namespaces().Get(ctx, namespace, metav1.GetOptions{})
 			if err != nil {
 				return "", err
 			}

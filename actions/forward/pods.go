@@ -19,11 +19,11 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/watch"
-	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/utils/ptr"
 
 	"fathom/cluster"
+	"fathom/cluster/typed"
 )
 
 // Target is the object to which a forward leads: a pod, a service, or a workload, which is anything with a selector and a
@@ -198,7 +198,7 @@ func (b *backend) remote(c candidate, port string) (int32, error) {
 func look(ctx context.Context, k *cluster.Kube, t Target) (*backend, error) {
 	switch t.Resource {
 	case "pods":
-		pod, err := k.Typed().CoreV1().Pods(t.Namespace).Get(ctx, t.Name, metav1.GetOptions{})
+		pod, err := typed.CoreV1(k.REST()).Pods(t.Namespace).Get(ctx, t.Name, metav1.GetOptions{})
 		if err != nil {
 			return nil, err
 		}
@@ -211,10 +211,10 @@ func look(ctx context.Context, k *cluster.Kube, t Target) (*backend, error) {
 			}
 		}
 		b.single = replaced || metav1.GetControllerOf(pod) == nil
-		b.follow = followPods(k.Typed(), t.Namespace, metav1.ListOptions{FieldSelector: fields.OneTermEqualSelector(metav1.ObjectNameField, t.Name).String()}, ofPod)
+		b.follow = followPods(k.REST(), t.Namespace, metav1.ListOptions{FieldSelector: fields.OneTermEqualSelector(metav1.ObjectNameField, t.Name).String()}, ofPod)
 		return b, nil
 	case "services":
-		return lookAtService(ctx, k.Typed(), t)
+		return lookAtService(ctx, k.REST(), t)
 	}
 	return lookAtWorkload(ctx, k, t)
 }
@@ -227,7 +227,7 @@ func replacing(ctx context.Context, k *cluster.Kube, pod *corev1.Pod) (Target, b
 		return Target{}, false
 	}
 	if owner.Kind == "ReplicaSet" { // a rollout replaces it, too
-		if set, err := k.Typed().AppsV1().ReplicaSets(pod.Namespace).Get(ctx, owner.Name, metav1.GetOptions{}); err == nil {
+		if set, err := typed.AppsV1(k.REST()).ReplicaSets(pod.Namespace).Get(ctx, owner.Name, metav1.GetOptions{}); err == nil {
 			owner = cmp.Or(metav1.GetControllerOf(set), owner)
 		}
 	}
@@ -261,8 +261,8 @@ func portNames(s *corev1.PodSpec) (names []string) {
 
 // lookAtService reads a service. Its pods are those of its EndpointSlices, which also follow a change of its selector and
 // know the number of a named port in each pod.
-func lookAtService(ctx context.Context, k kubernetes.Interface, t Target) (*backend, error) {
-	s, err := k.CoreV1().Services(t.Namespace).Get(ctx, t.Name, metav1.GetOptions{})
+func lookAtService(ctx context.Context, k *cluster.REST, t Target) (*backend, error) {
+	s, err := typed.CoreV1(k).Services(t.Namespace).Get(ctx, t.Name, metav1.GetOptions{})
 	if err != nil {
 		return nil, err
 	}
@@ -276,15 +276,15 @@ func lookAtService(ctx context.Context, k kubernetes.Interface, t Target) (*back
 			b.named[strconv.Itoa(int(p.Port))] = p.Name
 		}
 	}
-	endpoints := k.DiscoveryV1().EndpointSlices(t.Namespace)
+	endpoints := typed.DiscoveryV1(k).EndpointSlices(t.Namespace)
 	only := metav1.ListOptions{LabelSelector: discoveryv1.LabelServiceName + "=" + t.Name}
 	b.follow = follow(&discoveryv1.EndpointSlice{}, only, ofSlice,
 		func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return endpoints.List(ctx, o) }, endpoints.Watch)
 	return b, nil
 }
 
-func followPods(k kubernetes.Interface, namespace string, only metav1.ListOptions, read func(*corev1.Pod) []candidate) func(context.Context, *pods) {
-	c := k.CoreV1().Pods(namespace)
+func followPods(k *cluster.REST, namespace string, only metav1.ListOptions, read func(*corev1.Pod) []candidate) func(context.Context, *pods) {
+	c := typed.CoreV1(k).Pods(namespace)
 	return follow(&corev1.Pod{}, only, read, func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return c.List(ctx, o) }, c.Watch)
 }
 

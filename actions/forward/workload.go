@@ -11,9 +11,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/client-go/kubernetes"
 
 	"fathom/cluster"
+	"fathom/cluster/typed"
 	"fathom/internal/ownership"
 )
 
@@ -53,11 +53,11 @@ func lookAtWorkload(ctx context.Context, k *cluster.Kube, t Target) (*backend, e
 		Found:  Found{UID: string(u.GetUID()), Ports: containerPorts(spec)},
 		Target: t,
 		names:  portNames(spec),
-		follow: followOwnedPods(k.Typed(), workload, selector),
+		follow: followOwnedPods(k.REST(), workload, selector),
 	}, nil
 }
 
-func followOwnedPods(k kubernetes.Interface, workload ownership.Ref, selector labels.Selector) func(context.Context, *pods) {
+func followOwnedPods(k *cluster.REST, workload ownership.Ref, selector labels.Selector) func(context.Context, *pods) {
 	return func(ctx context.Context, p *pods) {
 		lookup := lookupReplicaSets(ctx, k)
 		ofOwnedPod := func(pod *corev1.Pod) []candidate {
@@ -73,7 +73,7 @@ func followOwnedPods(k kubernetes.Interface, workload ownership.Ref, selector la
 
 // lookupReplicaSets returns a Lookup that reads each ReplicaSet once for all of its pods.
 // It is not safe for concurrent use.
-func lookupReplicaSets(ctx context.Context, k kubernetes.Interface) ownership.Lookup {
+func lookupReplicaSets(ctx context.Context, k *cluster.REST) ownership.Lookup {
 	type answer struct {
 		controller ownership.Ref
 		known      bool
@@ -90,7 +90,7 @@ func lookupReplicaSets(ctx context.Context, k kubernetes.Interface) ownership.Lo
 		ctx, cancel := context.WithTimeout(ctx, ownerReadTimeout)
 		defer cancel()
 
-		set, err := k.AppsV1().ReplicaSets(child.Namespace).Get(ctx, child.Name, metav1.GetOptions{})
+		set, err := typed.AppsV1(k).ReplicaSets(child.Namespace).Get(ctx, child.Name, metav1.GetOptions{})
 		if err == nil {
 			last = answer{controller: ownership.ControllerOf(set), known: true}
 		} else if apierrors.IsNotFound(err) { // after other errors, the last answer stands

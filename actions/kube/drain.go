@@ -14,12 +14,12 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/client-go/kubernetes"
 
 	"fathom/actions"
 	"fathom/actions/loss"
 	"fathom/analysis/schedule"
 	"fathom/cluster"
+	"fathom/cluster/typed"
 	"fathom/internal/figure"
 	"fathom/internal/run"
 	"fathom/keymap"
@@ -107,9 +107,9 @@ func foresee(ctx context.Context, c *cluster.Cluster, t actions.Target) (*foreca
 	if f == nil || len(f.leaving) == 0 {
 		return f, refused
 	}
-	k := c.Kube().Typed()
+	k := c.Kube().REST()
 	budgets, err := actions.Read(ctx, "the PodDisruptionBudgets", func(ctx context.Context) (*policyv1.PodDisruptionBudgetList, error) {
-		return k.PolicyV1().PodDisruptionBudgets("").List(ctx, metav1.ListOptions{})
+		return typed.PolicyV1(k).PodDisruptionBudgets("").List(ctx, metav1.ListOptions{})
 	})
 	if err != nil {
 		f.unknown = append(f.unknown, "Could not read PodDisruptionBudgets. The API server still enforces them.")
@@ -150,7 +150,7 @@ func (d *draining) steps() []actions.Step {
 
 // evict asks until no budget refuses any more, and then waits until the pod is gone and has been replaced.
 func (d *draining) evict(ctx context.Context, c *cluster.Cluster, r actions.Request, l *leaving) (string, error) {
-	k := c.Kube().Typed()
+	k := c.Kube().REST()
 	began := time.Now()
 	for {
 		err := sendEviction(ctx, k, r)
@@ -189,7 +189,7 @@ func (d *draining) evict(ctx context.Context, c *cluster.Cluster, r actions.Requ
 	return d.successor(ctx, k, r, l, began), nil
 }
 
-func sendEviction(ctx context.Context, k kubernetes.Interface, r actions.Request) error {
+func sendEviction(ctx context.Context, k *cluster.REST, r actions.Request) error {
 	ctx, cancel := context.WithTimeout(ctx, actions.WriteTimeout)
 	defer cancel()
 	t := r.Target
@@ -201,7 +201,7 @@ func sendEviction(ctx context.Context, k kubernetes.Interface, r actions.Request
 	if err != nil {
 		return actions.Unsent(err)
 	}
-	req := k.CoreV1().RESTClient().Post().Namespace(t.Namespace).Resource("pods").Name(t.Name).SubResource("eviction").
+	req := k.Core().Post().Namespace(t.Namespace).Resource("pods").Name(t.Name).SubResource("eviction").
 		SetHeader("Content-Type", "application/json").Body(body)
 	return actions.Write(req, r).Do(ctx).Error()
 }
@@ -217,7 +217,7 @@ func refusedBy(err error) string {
 
 // check waits until all evicted pods are gone, and says what is left and where the others went.
 func (d *draining) check(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
-	k := c.Kube().Typed()
+	k := c.Kube().REST()
 	for _, l := range d.f.leaving {
 		if !d.gone(ctx, k, r, l) {
 			return "", &actions.StoppedError{Reason: loss.NameOf(l.pod) + " was evicted, but is still terminating"}

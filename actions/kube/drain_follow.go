@@ -13,10 +13,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/kubernetes"
 
 	"fathom/actions"
 	"fathom/actions/loss"
+	"fathom/cluster"
+	"fathom/cluster/typed"
 	"fathom/internal/run"
 )
 
@@ -49,7 +50,7 @@ func newDrain(f *forecast, pace time.Duration) *draining {
 	return &draining{f: f, pace: pace, seen: map[string]*look{}, taken: map[types.UID]bool{}, went: map[string]int{}}
 }
 
-func (d *draining) look(ctx context.Context, k kubernetes.Interface, namespace string, o metav1.ListOptions) ([]corev1.Pod, error) {
+func (d *draining) look(ctx context.Context, k *cluster.REST, namespace string, o metav1.ListOptions) ([]corev1.Pod, error) {
 	key := namespace + "?" + o.FieldSelector + o.LabelSelector
 	d.mu.Lock()
 	l := d.seen[key]
@@ -61,7 +62,9 @@ func (d *draining) look(ctx context.Context, k kubernetes.Interface, namespace s
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if time.Since(l.at) >= d.pace {
-		list, err := actions.Read(ctx, "the pods", func(ctx context.Context) (*corev1.PodList, error) { return k.CoreV1().Pods(namespace).List(ctx, o) })
+		list, err := actions.Read(ctx, "the pods", func(ctx context.Context) (*corev1.PodList, error) {
+			return typed.CoreV1(k).Pods(namespace).List(ctx, o)
+		})
 		if l.at, l.err = time.Now(), err; err == nil {
 			l.pods = list.Items
 		}
@@ -70,7 +73,7 @@ func (d *draining) look(ctx context.Context, k kubernetes.Interface, namespace s
 }
 
 // gone waits until a pod is gone. It returns false if the user stops or ctx ends before that.
-func (d *draining) gone(ctx context.Context, k kubernetes.Interface, r actions.Request, l *leaving) bool {
+func (d *draining) gone(ctx context.Context, k *cluster.REST, r actions.Request, l *leaving) bool {
 	for {
 		pods, err := d.look(ctx, k, "", loss.PodsOn(d.f.node.Name))
 		i := slices.IndexFunc(pods, func(p corev1.Pod) bool { return p.UID == l.pod.UID })
@@ -93,7 +96,7 @@ func (d *draining) gone(ctx context.Context, k kubernetes.Interface, r actions.R
 }
 
 // successor waits for the pod that replaces an evicted one to get a node, and says where that is.
-func (d *draining) successor(ctx context.Context, k kubernetes.Interface, r actions.Request, l *leaving, began time.Time) string {
+func (d *draining) successor(ctx context.Context, k *cluster.REST, r actions.Request, l *leaving, began time.Time) string {
 	r.Tell("evicted; replacement not scheduled yet", 0, 0)
 	var next *corev1.Pod
 	for range placedAfter {

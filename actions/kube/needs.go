@@ -89,7 +89,7 @@ func readNeeded(ctx context.Context, c *cluster.Cluster, required []needs.Need) 
 // getNeeded asks only for metadata, except of a ConfigMap.
 func getNeeded(ctx context.Context, c *cluster.Cluster, need needs.Need) (needs.Object, error) {
 	name := need.Object
-	request := c.Kube().Typed().CoreV1().RESTClient().Get().Namespace(name.Namespace).Resource(needs.ResourceOf(name.Kind).Resource).Name(name.Name)
+	request := c.Kube().REST().Core().Get().Namespace(name.Namespace).Resource(needs.ResourceOf(name.Kind).Resource).Name(name.Name)
 
 	if name.Kind != "ConfigMap" {
 		return needs.Object{}, request.SetHeader("Accept", "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1").Do(ctx).Error()

@@ -11,6 +11,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/loss"
 	"fathom/cluster"
+	"fathom/cluster/typed"
 	"fathom/keymap"
 )
 
@@ -50,7 +51,7 @@ func GetNode(ctx context.Context, c *cluster.Cluster, t actions.Target) (*corev1
 		return nil, err
 	}
 	return actions.ReadObject(ctx, t, t.String(), func(ctx context.Context) (*corev1.Node, error) {
-		return k.CoreV1().Nodes().Get(ctx, t.Name, metav1.GetOptions{})
+		return typed.CoreV1(k).Nodes().Get(ctx, t.Name, metav1.GetOptions{})
 	})
 }
 
@@ -58,7 +59,7 @@ func staying(ctx context.Context, c *cluster.Cluster, t actions.Target) string {
 	const most = 1000
 	ctx, cancel := context.WithTimeout(ctx, actions.ReadTimeout)
 	defer cancel()
-	pods, err := c.Kube().Typed().CoreV1().Pods("").List(ctx, metav1.ListOptions{FieldSelector: loss.PodsOn(t.Name).FieldSelector, Limit: most})
+	pods, err := typed.CoreV1(c.Kube().REST()).Pods("").List(ctx, metav1.ListOptions{FieldSelector: loss.PodsOn(t.Name).FieldSelector, Limit: most})
 	if err != nil {
 		return "Existing pods will keep running (pod count unavailable)."
 	}

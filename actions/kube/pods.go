@@ -8,6 +8,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/cluster/typed"
 )
 
 // GetPod reads the pod that a target names.
@@ -17,7 +18,7 @@ func GetPod(ctx context.Context, c *cluster.Cluster, t actions.Target) (*corev1.
 		return nil, err
 	}
 	return actions.ReadObject(ctx, t, t.String(), func(ctx context.Context) (*corev1.Pod, error) {
-		return k.CoreV1().Pods(t.Namespace).Get(ctx, t.Name, metav1.GetOptions{})
+		return typed.CoreV1(k).Pods(t.Namespace).Get(ctx, t.Name, metav1.GetOptions{})
 	})
 }
 

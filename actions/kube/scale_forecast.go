@@ -17,6 +17,7 @@ import (
 	"fathom/actions"
 	"fathom/analysis/schedule"
 	"fathom/cluster"
+	"fathom/cluster/typed"
 	"fathom/internal/figure"
 	"fathom/internal/ownership"
 )
@@ -150,7 +151,7 @@ func templatePod(ctx context.Context, c *cluster.Cluster, workload *unstructured
 	}
 
 	var ranges []*corev1.LimitRange
-	list := c.Kube().Typed().CoreV1().LimitRanges(workload.GetNamespace()).List
+	list := typed.CoreV1(c.Kube().REST()).LimitRanges(workload.GetNamespace()).List
 	_ = cluster.Each(ctx, list, func(r *corev1.LimitRange) { ranges = append(ranges, r) }) // they only fill what the template leaves out
 
 	return schedule.PodOf(&template, workload.GetNamespace(), ranges)
@@ -164,7 +165,7 @@ func newestPod(ctx context.Context, c *cluster.Cluster, t actions.Target, select
 
 	list := func(ctx context.Context, o metav1.ListOptions) (*corev1.PodList, error) {
 		o.LabelSelector = selector
-		return c.Kube().Typed().CoreV1().Pods(t.Namespace).List(ctx, o)
+		return typed.CoreV1(c.Kube().REST()).Pods(t.Namespace).List(ctx, o)
 	}
 
 	workload := ownership.Ref{Group: t.Group, Kind: t.Kind, Namespace: t.Namespace, Name: t.Name}

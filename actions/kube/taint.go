@@ -15,6 +15,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/loss"
 	"fathom/cluster"
+	"fathom/cluster/typed"
 	"fathom/internal/figure"
 	"fathom/keymap"
 )
@@ -62,7 +63,7 @@ func completeTaint(ctx context.Context, c *cluster.Cluster, t actions.Target) fu
 	ctx, cancel := context.WithTimeout(ctx, actions.ReadTimeout)
 	defer cancel()
 	if k, err := actions.KubeOf(c); err == nil {
-		if nodes, err := k.CoreV1().Nodes().List(ctx, metav1.ListOptions{Limit: 500}); err == nil {
+		if nodes, err := typed.CoreV1(k).Nodes().List(ctx, metav1.ListOptions{Limit: 500}); err == nil {
 			for i := range nodes.Items {
 				for _, one := range nodes.Items[i].Spec.Taints {
 					if nodes.Items[i].Name == t.Name {

@@ -15,6 +15,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"fathom/actions"
+	"fathom/cluster/typed"
 	"fathom/internal/ownership"
 )
 
@@ -103,7 +104,7 @@ func findNewFloor(c Change) (floor int, lowered bool) {
 
 func (s *Survey) autoscalersOf(ctx context.Context, t actions.Target) ([]*autoscalingv2.HorizontalPodAutoscaler, error) {
 	all, err := s.autoscalers.get(t.Namespace, func() ([]*autoscalingv2.HorizontalPodAutoscaler, error) {
-		client := s.Cluster.Kube().Typed().AutoscalingV2().HorizontalPodAutoscalers(t.Namespace)
+		client := typed.AutoscalingV2(s.Cluster.Kube().REST()).HorizontalPodAutoscalers(t.Namespace)
 		return actions.ListAll[*autoscalingv2.HorizontalPodAutoscaler](ctx, "the autoscalers", client.List)
 	})
 

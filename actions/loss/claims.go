@@ -15,6 +15,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"fathom/actions"
+	"fathom/cluster/typed"
 	"fathom/internal/figure"
 )
 
@@ -29,7 +30,7 @@ func (s *Survey) claimsIn(ctx context.Context, namespace string) ([]*corev1.Pers
 		if err != nil {
 			return nil, err
 		}
-		return actions.ListAll[*corev1.PersistentVolumeClaim](ctx, "the PVCs", k.CoreV1().PersistentVolumeClaims(namespace).List)
+		return actions.ListAll[*corev1.PersistentVolumeClaim](ctx, "the PVCs", typed.CoreV1(k).PersistentVolumeClaims(namespace).List)
 	})
 }
 

@@ -43,7 +43,7 @@ func (s *Survey) describeContents(ctx context.Context, t actions.Target) []strin
 	}
 	counts := make([]count, len(kinds))
 	actions.AtOnce(kinds, func(i int, k actions.Target) {
-		n, err := countObjects(ctx, c.Kube().Typed().CoreV1().RESTClient(), k)
+		n, err := countObjects(ctx, c.Kube().REST().Core(), k)
 		counts[i] = count{k, n, err}
 	})
 	slices.SortStableFunc(counts, func(a, b count) int { return int(b.n - a.n) })

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/duration"
 
+	"fathom/cluster/typed"
 	"fathom/internal/figure"
 )
 
@@ -121,7 +122,7 @@ func (s *Survey) checkTokenAccount(ctx context.Context, c Change) (Result, error
 
 	const deletion = "Secret %s will be DELETED by the token controller: ServiceAccount %s %s."
 
-	switch account, err := s.Cluster.Kube().Typed().CoreV1().ServiceAccounts(c.Target.Namespace).Get(ctx, name, metav1.GetOptions{}); {
+	switch account, err := typed.CoreV1(s.Cluster.Kube().REST()).ServiceAccounts(c.Target.Namespace).Get(ctx, name, metav1.GetOptions{}); {
 	case apierrors.IsNotFound(err):
 		return lost(fmt.Sprintf(deletion, c.Target.Name, name, "does not exist")), nil
 	case err == nil && uid != "" && uid != string(account.UID):

@@ -101,7 +101,7 @@ func (s *Survey) checkDroppedVersions(ctx context.Context, was, is *definition) 
 
 	line := "Version " + strings.Join(dropped, ", ") + " will no longer be served"
 
-	count, err := countObjects(ctx, s.Cluster.Kube().Typed().CoreV1().RESTClient(), was.kindAt(dropped[0]))
+	count, err := countObjects(ctx, s.Cluster.Kube().REST().Core(), was.kindAt(dropped[0]))
 	if err != nil || count == 0 {
 		return warning(line + "."), err
 	}

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"fathom/actions"
+	"fathom/cluster/typed"
 	"fathom/internal/figure"
 )
 
@@ -98,7 +99,7 @@ func (s *Survey) checkBudgets(ctx context.Context, c Change) (Result, error) {
 	}
 
 	budgets, err := s.budgets.get(c.Target.Namespace, func() ([]*policyv1.PodDisruptionBudget, error) {
-		client := s.Cluster.Kube().Typed().PolicyV1().PodDisruptionBudgets(c.Target.Namespace)
+		client := typed.PolicyV1(s.Cluster.Kube().REST()).PodDisruptionBudgets(c.Target.Namespace)
 		return actions.ListAll[*policyv1.PodDisruptionBudget](ctx, "the PodDisruptionBudgets", client.List)
 	})
 	if err != nil {

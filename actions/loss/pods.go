@@ -14,6 +14,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/cluster/typed"
 	"fathom/internal/figure"
 )
 
@@ -80,7 +81,7 @@ func IsMirror(pod *corev1.Pod) bool {
 // ReadPodsOn reads the pods on a node.
 func ReadPodsOn(ctx context.Context, c *cluster.Cluster, node actions.Target) ([]corev1.Pod, error) {
 	return actions.Read(ctx, "the pods on "+node.String(), func(ctx context.Context) ([]corev1.Pod, error) {
-		list, err := c.Kube().Typed().CoreV1().Pods("").List(ctx, PodsOn(node.Name))
+		list, err := typed.CoreV1(c.Kube().REST()).Pods("").List(ctx, PodsOn(node.Name))
 		if err != nil {
 			return nil, err
 		}

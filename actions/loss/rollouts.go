@@ -18,6 +18,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"fathom/actions"
+	"fathom/cluster/typed"
 	"fathom/internal/figure"
 )
 
@@ -171,7 +172,7 @@ func (s *Survey) findRevisions(ctx context.Context, c Change, template corev1.Po
 		return names, err
 	}
 
-	client := s.Cluster.Kube().Typed().AppsV1().ControllerRevisions(in.namespace)
+	client := typed.AppsV1(s.Cluster.Kube().REST()).ControllerRevisions(in.namespace)
 	all, err := listSelected[*appsv1.ControllerRevision](ctx, "the ControllerRevisions", in.selector, client.List)
 
 	for _, revision := range all {

@@ -22,6 +22,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/cluster/typed"
 	"fathom/internal/ownership"
 )
 
@@ -111,13 +112,13 @@ func listSelected[T, L runtime.Object](ctx context.Context, what, selector strin
 // podsIn returns a slice that must not be modified.
 func (s *Survey) podsIn(ctx context.Context, in selection) ([]*corev1.Pod, error) {
 	return s.pods.get(in, func() ([]*corev1.Pod, error) {
-		return listSelected[*corev1.Pod](ctx, "the pods", in.selector, s.Cluster.Kube().Typed().CoreV1().Pods(in.namespace).List)
+		return listSelected[*corev1.Pod](ctx, "the pods", in.selector, typed.CoreV1(s.Cluster.Kube().REST()).Pods(in.namespace).List)
 	})
 }
 
 func (s *Survey) replicaSetsIn(ctx context.Context, in selection) ([]*appsv1.ReplicaSet, error) {
 	return s.replicaSets.get(in, func() ([]*appsv1.ReplicaSet, error) {
-		client := s.Cluster.Kube().Typed().AppsV1().ReplicaSets(in.namespace)
+		client := typed.AppsV1(s.Cluster.Kube().REST()).ReplicaSets(in.namespace)
 		return listSelected[*appsv1.ReplicaSet](ctx, "the ReplicaSets", in.selector, client.List)
 	})
 }

@@ -13,7 +13,6 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/version"
-	"k8s.io/client-go/kubernetes"
 
 	"fathom/cluster"
 	"fathom/internal/coverage"
@@ -50,7 +49,7 @@ type Result struct {
 type collector struct {
 	Options
 	reader   watchers.Reader
-	client   kubernetes.Interface
+	client   *cluster.REST
 	archive  *archive
 	exporter *mask.Exporter
 	stop     context.CancelCauseFunc // fails all further reads
@@ -63,7 +62,7 @@ type collector struct {
 
 // Write writes an archive. A read that fails, also because ctx has ended, is a gap in a valid archive. After an error,
 // the output is useless. Without a client, only objects are collected.
-func Write(ctx context.Context, to io.Writer, from watchers.Reader, client kubernetes.Interface, o Options) (Result, error) {
+func Write(ctx context.Context, to io.Writer, from watchers.Reader, client *cluster.REST, o Options) (Result, error) {
 	served, err := from.Resources(ctx)
 	if err != nil {
 		return Result{}, err
@@ -141,7 +140,7 @@ func (c *collector) newIndex(ctx context.Context, served *cluster.Resources) dum
 
 	if c.client != nil {
 		var info version.Info
-		if text, err := c.client.CoreV1().RESTClient().Get().AbsPath("/version").DoRaw(ctx); err == nil && json.Unmarshal(text, &info) == nil {
+		if text, err := c.client.Core().Get().AbsPath("/version").DoRaw(ctx); err == nil && json.Unmarshal(text, &info) == nil {
 			index.ServerVersion = info.GitVersion
 		}
 	}

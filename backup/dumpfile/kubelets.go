@@ -17,6 +17,7 @@ import (
 	"k8s.io/client-go/util/workqueue"
 
 	"fathom/cluster"
+	"fathom/cluster/typed"
 	"fathom/internal/coverage"
 	"fathom/watchers"
 	"fathom/watchers/dump"
@@ -103,7 +104,7 @@ func (c *collector) readLog(ctx context.Context, name dump.LogName) ([]byte, err
 	defer cancel()
 
 	options := &corev1.PodLogOptions{Container: name.Container, Previous: name.Previous, TailLines: &c.LogLines, Timestamps: true}
-	body, err := c.client.CoreV1().Pods(name.Namespace).GetLogs(name.Pod, options).Stream(ctx)
+	body, err := typed.CoreV1(c.client).Pods(name.Namespace).GetLogs(name.Pod, options).Stream(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -180,7 +181,7 @@ func (c *collector) readConfigz(ctx context.Context, node string) ([]byte, error
 	ctx, cancel := context.WithTimeout(ctx, 2*cluster.CallTimeout)
 	defer cancel()
 
-	answer := c.client.CoreV1().RESTClient().Get().Resource("nodes").Name(node).SubResource("proxy", "configz").Do(ctx)
+	answer := c.client.Core().Get().Resource("nodes").Name(node).SubResource("proxy", "configz").Do(ctx)
 	text, err := answer.Raw()
 	if err != nil {
 		return nil, answer.Error() // in the server's words

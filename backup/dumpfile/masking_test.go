@@ -15,9 +15,9 @@ import (
 	"strings"
 	"testing"
 
-	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
+	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testorigin"
 	"fathom/watchers"
@@ -113,7 +113,10 @@ func writeWithLog(t *testing.T, log string, strict bool, manifests ...string) (R
 	defer group.Stop()
 
 	var file bytes.Buffer
-	client := kubernetes.NewForConfigOrDie(&rest.Config{Host: server.URL})
+	client, err := cluster.NewREST(&rest.Config{Host: server.URL}, server.Client())
+	if err != nil {
+		t.Fatal(err)
+	}
 	result, err := Write(t.Context(), &file, watchers.NewHubOf(group, origin, watchers.Options{}), client, Options{LogLines: 100, Strict: strict})
 	if err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"fathom/cluster"
+	"fathom/cluster/typed"
 	"fathom/cmd/fathom/app"
 	"fathom/internal/safe"
 	"fathom/theme"
@@ -96,7 +97,7 @@ func (f *flags) viewNames(cmd *cobra.Command) []string {
 
 func (f *flags) namespaceNames(cmd *cobra.Command) []string {
 	return f.askServer(cmd, func(ctx context.Context, k *cluster.Kube) (names []string) {
-		if list, err := k.Typed().CoreV1().Namespaces().List(ctx, metav1.ListOptions{}); err == nil {
+		if list, err := typed.CoreV1(k.REST()).Namespaces().List(ctx, metav1.ListOptions{}); err == nil {
 			for _, ns := range list.Items {
 				names = append(names, ns.Name)
 			}

@@ -166,7 +166,7 @@ func collectDump(ctx context.Context, f *flags, file *snapfile.Writer, options d
 	}
 	options.OwnNamespaces = watchers.Named(c.Identity().Namespace)
 
-	return dumpfile.Write(ctx, file, hub, c.Kube().Typed(), options)
+	return dumpfile.Write(ctx, file, hub, c.Kube().REST(), options)
 }
 
 func showDumpProgress(doing string) {

@@ -15,7 +15,7 @@ import (
 // Views and rules read objects through an origin, so that they work without an API server. They neither get the clients
 // of the cluster or the hub, nor make their own.
 func TestViewsHaveNoClients(t *testing.T) {
-	clients := []string{"k8s.io/client-go/kubernetes", "k8s.io/client-go/dynamic", "k8s.io/client-go/metadata", "k8s.io/client-go/rest"}
+	clients := []string{"k8s.io/client-go/kubernetes", "k8s.io/client-go/dynamic", "k8s.io/client-go/metadata", "k8s.io/client-go/rest", "fathom/cluster/typed"}
 	for _, dir := range []string{"../../views", "../../analysis"} {
 		files := 0
 		err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
@@ -45,6 +45,16 @@ func TestViewsHaveNoClients(t *testing.T) {
 		})
 		if err != nil || files == 0 {
 			t.Fatalf("%s: %d files, %v", dir, files, err)
+		}
+	}
+}
+
+// The clientset has the clients of every API group, and makes each package that can reach it slow to compile and link.
+func TestNoClientset(t *testing.T) {
+	for _, p := range packages(t) {
+		forTests := strings.HasPrefix(p.ImportPath, "fathom/internal/testutil/") || strings.HasPrefix(p.ImportPath, "fathom/test/")
+		if !forTests && slices.Contains(p.Imports, "k8s.io/client-go/kubernetes") {
+			t.Errorf("%s imports the clientset: use cluster/typed", p.ImportPath)
 		}
 	}
 }

@@ -83,7 +83,10 @@ func TestReadOnlyCalls(t *testing.T) {
 func kubeCalls(pod types.NamespacedName) []call {
 	ns, name := pod.Namespace, pod.Name
 	podPath := "/api/v1/namespaces/" + ns + "/pods/" + name
-	core := func(cl *cluster.Cluster) kubernetes.Interface { return cl.Kube().Typed() }
+	core := func(cl *cluster.Cluster) kubernetes.Interface {
+		clients, _ := kubernetes.NewForConfigAndClient(cl.Kube().Config(), cl.Kube().HTTP()) // cluster.Open has validated it
+		return clients
+	}
 	at := func(cl *cluster.Cluster, path, query string) *url.URL {
 		u := *cl.Kube().Server()
 		u.Path, u.RawQuery = path, query

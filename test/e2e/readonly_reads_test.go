@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"fathom/cluster"
+	clients "fathom/cluster/typed"
 	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testcluster"
 )
@@ -25,7 +26,7 @@ func TestReadOnlyReads(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), testcluster.Patience)
 	defer cancel()
 	m := cl.Etcd().Members()[0]
-	pods := cl.Kube().Typed().CoreV1().Pods(pod.Namespace)
+	pods := clients.CoreV1(cl.Kube().REST()).Pods(pod.Namespace)
 	for path, read := range map[string]func() error{
 		"/etcdserverpb.Maintenance/HashKV": func() error {
 			_, err := m.Maintenance().HashKV(ctx, &pb.HashKVRequest{})

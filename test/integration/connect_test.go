@@ -10,6 +10,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/cluster/doctor"
+	"fathom/cluster/typed"
 	"fathom/internal/testutil/testsandbox"
 )
 
@@ -88,7 +89,7 @@ func testReadOnly(t *testing.T, s *sandbox) {
 	m := c.Etcd().Members()[0]
 	calls := map[string]func() error{
 		"delete pod": func() error {
-			return c.Kube().Typed().CoreV1().Pods("default").Delete(ctx, "no-such-pod", metav1.DeleteOptions{})
+			return typed.CoreV1(c.Kube().REST()).Pods("default").Delete(ctx, "no-such-pod", metav1.DeleteOptions{})
 		},
 		"put":        func() error { _, err := m.Client().Put(ctx, "/fathom-test", "x"); return err },
 		"delete key": func() error { _, err := m.Client().Delete(ctx, "/fathom-test"); return err },

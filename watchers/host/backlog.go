@@ -16,10 +16,10 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/client-go/kubernetes"
 	"k8s.io/utils/ptr"
 
 	"fathom/cluster"
+	"fathom/cluster/typed"
 	"fathom/internal/run"
 )
 
@@ -41,7 +41,7 @@ const (
 )
 
 // readLastingBacklog returns what is overdue in two reads, because the object's times may be of an earlier change.
-func readLastingBacklog(ctx context.Context, client kubernetes.Interface, now time.Time, timeout time.Duration) ([]Waiting, map[string]string) {
+func readLastingBacklog(ctx context.Context, client *cluster.REST, now time.Time, timeout time.Duration) ([]Waiting, map[string]string) {
 	read := func() ([]Waiting, map[string]string) {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
@@ -57,7 +57,7 @@ func readLastingBacklog(ctx context.Context, client kubernetes.Interface, now ti
 	return slices.DeleteFunc(second, func(w Waiting) bool { return !slices.Contains(first, w) }), unread
 }
 
-func readBacklog(ctx context.Context, client kubernetes.Interface, now time.Time) (backlog []Waiting, unread map[string]string) {
+func readBacklog(ctx context.Context, client *cluster.REST, now time.Time) (backlog []Waiting, unread map[string]string) {
 	unread = map[string]string{}
 
 	collectFor := func(component string) func(runtime.Object, error) {
@@ -79,16 +79,16 @@ func readBacklog(ctx context.Context, client kubernetes.Interface, now time.Time
 
 	sample := metav1.ListOptions{Limit: backlogSample}
 	collect := collectFor(ControllerManager)
-	collect(client.AppsV1().Deployments("").List(ctx, sample))
-	collect(client.AppsV1().ReplicaSets("").List(ctx, sample))
-	collect(client.AppsV1().DaemonSets("").List(ctx, sample))
-	collect(client.AppsV1().StatefulSets("").List(ctx, sample))
-	collect(client.BatchV1().Jobs("").List(ctx, sample))
-	collect(client.CertificatesV1().CertificateSigningRequests().List(ctx, sample))
+	collect(typed.AppsV1(client).Deployments("").List(ctx, sample))
+	collect(typed.AppsV1(client).ReplicaSets("").List(ctx, sample))
+	collect(typed.AppsV1(client).DaemonSets("").List(ctx, sample))
+	collect(typed.AppsV1(client).StatefulSets("").List(ctx, sample))
+	collect(typed.BatchV1(client).Jobs("").List(ctx, sample))
+	collect(typed.CertificatesV1(client).CertificateSigningRequests().List(ctx, sample))
 
 	// The watch cache answers these. With a limit, etcd would be scanned for the few that match.
-	collect(client.CoreV1().Namespaces().List(ctx, metav1.ListOptions{FieldSelector: "status.phase=Terminating", ResourceVersion: "0"}))
-	collectFor(Scheduler)(client.CoreV1().Pods("").List(ctx, metav1.ListOptions{FieldSelector: "spec.nodeName=", ResourceVersion: "0"}))
+	collect(typed.CoreV1(client).Namespaces().List(ctx, metav1.ListOptions{FieldSelector: "status.phase=Terminating", ResourceVersion: "0"}))
+	collectFor(Scheduler)(typed.CoreV1(client).Pods("").List(ctx, metav1.ListOptions{FieldSelector: "spec.nodeName=", ResourceVersion: "0"}))
 
 	return backlog, unread
 }

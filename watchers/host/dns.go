@@ -10,8 +10,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/client-go/kubernetes"
 	"k8s.io/utils/ptr"
+
+	"fathom/cluster"
+	"fathom/cluster/typed"
 )
 
 // DNS is whether cluster DNS works for the pods of this node.
@@ -36,7 +38,7 @@ const NXDomain = "NXDOMAIN"
 // Fails reports whether there is something to explain. A Service without endpoints may be unused, so the query decides.
 func (d DNS) Fails() bool { return d.Err != "" || d.NoEndpoints && d.Server == "" }
 
-func (l *looking) readDNS(ctx context.Context, client kubernetes.Interface, change serviceChange) DNS {
+func (l *looking) readDNS(ctx context.Context, client *cluster.REST, change serviceChange) DNS {
 	dns := readDNSService(ctx, client)
 
 	// The guard has no allow-list for DNS.
@@ -64,8 +66,8 @@ func (l *looking) readDNS(ctx context.Context, client kubernetes.Interface, chan
 
 var dnsObjects = metav1.ListOptions{LabelSelector: dnsLabel + "=" + dnsName, ResourceVersion: "0"}
 
-func readDNSService(ctx context.Context, client kubernetes.Interface) DNS {
-	services, err := client.CoreV1().Services(metav1.NamespaceSystem).List(ctx, dnsObjects)
+func readDNSService(ctx context.Context, client *cluster.REST) DNS {
+	services, err := typed.CoreV1(client).Services(metav1.NamespaceSystem).List(ctx, dnsObjects)
 	if err != nil {
 		return DNS{}
 	}
@@ -94,8 +96,8 @@ func readDNSService(ctx context.Context, client kubernetes.Interface) DNS {
 	return dns
 }
 
-func whyNoDNSPods(ctx context.Context, client kubernetes.Interface, selector string) string {
-	pods, err := client.CoreV1().Pods(metav1.NamespaceSystem).List(ctx, metav1.ListOptions{LabelSelector: selector, ResourceVersion: "0"})
+func whyNoDNSPods(ctx context.Context, client *cluster.REST, selector string) string {
+	pods, err := typed.CoreV1(client).Pods(metav1.NamespaceSystem).List(ctx, metav1.ListOptions{LabelSelector: selector, ResourceVersion: "0"})
 	if err != nil || selector == "" {
 		return ""
 	}
@@ -109,7 +111,7 @@ func whyNoDNSPods(ctx context.Context, client kubernetes.Interface, selector str
 		return ""
 	}
 
-	deployments, err := client.AppsV1().Deployments(metav1.NamespaceSystem).List(ctx, dnsObjects)
+	deployments, err := typed.AppsV1(client).Deployments(metav1.NamespaceSystem).List(ctx, dnsObjects)
 	if err == nil && len(deployments.Items) == 1 && ptr.Deref(deployments.Items[0].Spec.Replicas, 1) == 0 {
 		return "Deployment " + deployments.Items[0].Name + " is scaled to 0"
 	}

@@ -11,8 +11,10 @@ import (
 
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/kubernetes"
 	"k8s.io/utils/ptr"
+
+	"fathom/cluster"
+	"fathom/cluster/typed"
 )
 
 // Network is whether Services work on this node.
@@ -34,7 +36,7 @@ func (n Network) Fails() bool {
 	return n.ServiceFails() || n.NeverSynced || n.Missed != "" || n.Proxy.Refused || n.Proxy.Code == http.StatusServiceUnavailable
 }
 
-func (l *looking) readNetwork(ctx context.Context, client kubernetes.Interface, change serviceChange) (network Network) {
+func (l *looking) readNetwork(ctx context.Context, client *cluster.REST, change serviceChange) (network Network) {
 	if !l.sharesNetwork() {
 		return network
 	}
@@ -43,7 +45,7 @@ func (l *looking) readNetwork(ctx context.Context, client kubernetes.Interface, 
 		network = l.readProxy(ctx, change)
 	}
 
-	service, err := client.CoreV1().Services(metav1.NamespaceDefault).Get(ctx, "kubernetes", metav1.GetOptions{})
+	service, err := typed.CoreV1(client).Services(metav1.NamespaceDefault).Get(ctx, "kubernetes", metav1.GetOptions{})
 	if err != nil || net.ParseIP(service.Spec.ClusterIP) == nil || len(service.Spec.Ports) == 0 {
 		return network
 	}
@@ -58,9 +60,9 @@ func (l *looking) readNetwork(ctx context.Context, client kubernetes.Interface, 
 	return network
 }
 
-func readyEndpoints(ctx context.Context, client kubernetes.Interface, namespace, service string) (addresses []string, err error) {
+func readyEndpoints(ctx context.Context, client *cluster.REST, namespace, service string) (addresses []string, err error) {
 	options := metav1.ListOptions{LabelSelector: discoveryv1.LabelServiceName + "=" + service, ResourceVersion: "0"}
-	list, err := client.DiscoveryV1().EndpointSlices(namespace).List(ctx, options)
+	list, err := typed.DiscoveryV1(client).EndpointSlices(namespace).List(ctx, options)
 	if err != nil {
 		return nil, err
 	}

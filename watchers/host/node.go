@@ -8,9 +8,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/kubernetes"
 
 	"fathom/cluster"
+	"fathom/cluster/typed"
 )
 
 // Node is what the API server says of this node. If it is neither registered nor missing, it was not read.
@@ -53,12 +53,12 @@ func (l *looking) readNode(ctx context.Context) {
 	case !l.cluster.APIOfThisNode():
 		l.Node = Node{Name: l.nodeName(), Err: "fathom has no kubeconfig for this node's cluster"}
 	default:
-		l.Node = getNode(ctx, l.cluster.Kube().Typed(), l.nodeName(), l.At)
+		l.Node = getNode(ctx, l.cluster.Kube().REST(), l.nodeName(), l.At)
 	}
 }
 
-func getNode(ctx context.Context, client kubernetes.Interface, name string, now time.Time) Node {
-	object, err := client.CoreV1().Nodes().Get(ctx, name, metav1.GetOptions{})
+func getNode(ctx context.Context, client *cluster.REST, name string, now time.Time) Node {
+	object, err := typed.CoreV1(client).Nodes().Get(ctx, name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) && !apierrors.IsUnexpectedServerError(err) { // not just any web server's 404
 		return Node{Name: name, Missing: true}
 	}
@@ -74,14 +74,14 @@ func getNode(ctx context.Context, client kubernetes.Interface, name string, now 
 	}
 
 	// Without a controller manager a silent node stays Ready, so the Lease is checked too.
-	lease, err := client.CoordinationV1().Leases(corev1.NamespaceNodeLease).Get(ctx, name, metav1.GetOptions{})
+	lease, err := typed.CoordinationV1(client).Leases(corev1.NamespaceNodeLease).Get(ctx, name, metav1.GetOptions{})
 	if err == nil && lease.Spec.RenewTime != nil && lease.Spec.LeaseDurationSeconds != nil {
 		node.Renewed = lease.Spec.RenewTime.Time
 		node.LeaseExpired = now.Sub(node.Renewed) > time.Duration(*lease.Spec.LeaseDurationSeconds)*time.Second
 	}
 
 	// The watch cache has an index by node, so this list does not reach etcd.
-	pods, err := client.CoreV1().Pods("").List(ctx, metav1.ListOptions{FieldSelector: "spec.nodeName=" + name, ResourceVersion: "0"})
+	pods, err := typed.CoreV1(client).Pods("").List(ctx, metav1.ListOptions{FieldSelector: "spec.nodeName=" + name, ResourceVersion: "0"})
 	if err != nil {
 		node.PodsErr = cluster.Explain(err)
 		return node

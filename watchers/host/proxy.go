@@ -9,7 +9,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/kubernetes"
+
+	"fathom/cluster"
+	"fathom/cluster/typed"
 )
 
 // serviceChange is the latest change of a Service's endpoints that kube-proxy and DNS have had time to see.
@@ -18,11 +20,11 @@ type serviceChange struct {
 	at              time.Time
 }
 
-func latestServiceChange(ctx context.Context, client kubernetes.Interface, now time.Time) (latest serviceChange) {
+func latestServiceChange(ctx context.Context, client *cluster.REST, now time.Time) (latest serviceChange) {
 	const proxied = "!" + corev1.IsHeadlessService + ",!service.kubernetes.io/service-proxy-name," +
 		discoveryv1.LabelManagedBy + "=endpointslice-controller.k8s.io"
 
-	list, err := client.DiscoveryV1().EndpointSlices("").List(ctx, metav1.ListOptions{LabelSelector: proxied, Limit: backlogSample})
+	list, err := typed.DiscoveryV1(client).EndpointSlices("").List(ctx, metav1.ListOptions{LabelSelector: proxied, Limit: backlogSample})
 	if err != nil {
 		return latest
 	}

@@ -10,10 +10,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/kubernetes"
 	"k8s.io/utils/ptr"
 
 	"fathom/cluster"
+	"fathom/cluster/typed"
 )
 
 // Work is the evidence of whether running components do their jobs. It is immutable.
@@ -68,7 +68,7 @@ func (l *looking) readWork(ctx context.Context, timeout time.Duration) {
 	asking, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
-	client := l.cluster.Kube().Typed()
+	client := l.cluster.Kube().REST()
 	work := &Work{At: l.At}
 
 	var wg sync.WaitGroup
@@ -88,11 +88,11 @@ func (l *looking) readWork(ctx context.Context, timeout time.Duration) {
 	}
 }
 
-func readLeaders(ctx context.Context, client kubernetes.Interface) map[string]Leader {
+func readLeaders(ctx context.Context, client *cluster.REST) map[string]Leader {
 	leaders := map[string]Leader{}
 
 	for _, component := range []string{ControllerManager, Scheduler} {
-		lease, err := client.CoordinationV1().Leases(metav1.NamespaceSystem).Get(ctx, component, metav1.GetOptions{})
+		lease, err := typed.CoordinationV1(client).Leases(metav1.NamespaceSystem).Get(ctx, component, metav1.GetOptions{})
 		if err != nil {
 			continue
 		}
@@ -108,14 +108,14 @@ func readLeaders(ctx context.Context, client kubernetes.Interface) map[string]Le
 }
 
 // reachKubelet asks for no lines of a log, which takes the path of kubectl logs and exec.
-func (l *looking) reachKubelet(ctx context.Context, client kubernetes.Interface) string {
+func (l *looking) reachKubelet(ctx context.Context, client *cluster.REST) string {
 	pod := l.StaticPod(APIServer)
 	if pod == nil {
 		return ""
 	}
 
 	options := &corev1.PodLogOptions{Container: APIServer, TailLines: new(int64(0))}
-	err := client.CoreV1().Pods(pod.Namespace).GetLogs(pod.Name, options).Do(ctx).Error()
+	err := typed.CoreV1(client).Pods(pod.Namespace).GetLogs(pod.Name, options).Do(ctx).Error()
 
 	// The API server passes on the kubelet's response. Its own refusal of fathom's user has another text.
 	isFromKubelet := apierrors.IsUnauthorized(err) || apierrors.IsForbidden(err) && strings.Contains(err.Error(), "Forbidden (user=")

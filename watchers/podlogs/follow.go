@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"fathom/cluster/typed"
 	"fathom/internal/figure"
 	"fathom/internal/run"
 	"fathom/watchers"
@@ -221,7 +222,7 @@ func (f *follower) stream(ctx context.Context, o *corev1.PodLogOptions) error {
 	again := !pos.last.IsZero() || pos.said != ""
 	pos.since = time.Time{}
 	p.hold(time.Second)
-	body, err := s.kube.CoreV1().Pods(s.opt.Namespace).GetLogs(s.opt.Pod, o).MaxRetries(0).Stream(ctx)
+	body, err := typed.CoreV1(s.kube).Pods(s.opt.Namespace).GetLogs(s.opt.Pod, o).MaxRetries(0).Stream(ctx)
 	if err != nil {
 		p.hold(0)
 		return err

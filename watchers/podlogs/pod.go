@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"fathom/cluster/typed"
 	"fathom/internal/figure"
 	"fathom/watchers/kinds"
 )
@@ -34,7 +35,7 @@ func (s *Stream) pod(ctx context.Context) (*corev1.Pod, error) {
 	r.asked = time.Now()
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	r.pod, r.err = s.kube.CoreV1().Pods(s.opt.Namespace).Get(ctx, s.opt.Pod, metav1.GetOptions{})
+	r.pod, r.err = typed.CoreV1(s.kube).Pods(s.opt.Namespace).Get(ctx, s.opt.Pod, metav1.GetOptions{})
 	return r.pod, r.err
 }
 

@@ -11,8 +11,8 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/kubernetes"
 
+	"fathom/cluster"
 	"fathom/internal/figure"
 	"fathom/internal/run"
 	"fathom/watchers"
@@ -59,7 +59,7 @@ type Line struct {
 // Stream reads the logs of one pod. Its methods are safe for concurrent use.
 type Stream struct {
 	g    *run.Group
-	kube kubernetes.Interface
+	kube *cluster.REST
 	opt  Options
 
 	reader podReader

@@ -9,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"fathom/cluster/typed"
 	"fathom/internal/mask"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
@@ -68,7 +69,7 @@ func Tail(ctx context.Context, h *watchers.Hub, namespace, pod, container string
 	if kube == nil {
 		return nil, watchers.ErrOnlyAPI
 	}
-	body, err := kube.CoreV1().Pods(namespace).GetLogs(pod, &corev1.PodLogOptions{
+	body, err := typed.CoreV1(kube).Pods(namespace).GetLogs(pod, &corev1.PodLogOptions{
 		Container: container, Previous: previous, TailLines: &n, Timestamps: true}).MaxRetries(0).Stream(ctx)
 	if err != nil {
 		return nil, err

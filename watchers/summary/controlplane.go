@@ -183,7 +183,7 @@ func (c *ControlPlane) probe(ctx context.Context, path string) Probe {
 	ctx, cancel := context.WithTimeout(ctx, controlPlaneTimeout)
 	defer cancel()
 	p := Probe{At: time.Now()}
-	res := c.hub.Client().Discovery().RESTClient().Get().AbsPath(path).Param("verbose", "").MaxRetries(0).Do(ctx)
+	res := c.hub.Client().Root().Get().AbsPath(path).Param("verbose", "").MaxRetries(0).Do(ctx)
 	body, err := res.Raw()
 	res.StatusCode(&p.Code)
 	p.RTT = time.Since(p.At)
@@ -244,7 +244,7 @@ func (c *ControlPlane) lease(ctx context.Context, i int) {
 func (c *ControlPlane) version(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, controlPlaneTimeout)
 	defer cancel()
-	body, err := c.hub.Client().Discovery().RESTClient().Get().AbsPath("/version").Do(ctx).Raw()
+	body, err := c.hub.Client().Root().Get().AbsPath("/version").Do(ctx).Raw()
 	if err != nil {
 		return // the health probes report what is wrong
 	}
