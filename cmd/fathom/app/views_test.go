@@ -1,4 +1,4 @@
-package views_test
+package app_test
 
 import (
 	"slices"
