@@ -19,6 +19,7 @@ import (
 	"fathom/cluster/discover"
 	"fathom/internal/coverage"
 	"fathom/internal/mask"
+	"fathom/internal/nodetype"
 	"fathom/watchers"
 	"fathom/watchers/host"
 )
@@ -252,10 +253,10 @@ func (e *evidence) readNodes(ctx context.Context) {
 	typed(ctx, e, nodes, func(o *corev1.Node) {
 		l := labels.Set(o.Labels)
 		n := &node{object: objectOf(nodes, o), version: o.Status.NodeInfo.KubeletVersion}
-		n.zone = cmp.Or(l[corev1.LabelTopologyZone], l[corev1.LabelFailureDomainBetaZone])
-		n.controls = l.Has("node-role.kubernetes.io/control-plane") || l.Has("node-role.kubernetes.io/master")
-		n.pool = strings.Join([]string{n.version, l[corev1.LabelInstanceTypeStable], l["agentpool"]}, " ")
-		for _, label := range kubelet.PoolLabels {
+		n.zone = nodetype.Zone(l)
+		n.controls = nodetype.IsControlPlane(l)
+		n.pool = strings.Join([]string{n.version, l[corev1.LabelInstanceTypeStable], nodetype.Name(l)}, " ")
+		for _, label := range nodetype.PoolLabels {
 			n.pool += " " + l[label]
 		}
 		if n.controls {

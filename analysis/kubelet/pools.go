@@ -63,9 +63,6 @@ func whyNot(r *scan.Readings[running]) string {
 	return ""
 }
 
-// PoolLabels name the pool of a node.
-var PoolLabels = nodetype.PoolLabels
-
 func poolOf(n *kinds.NodeRow) string {
 	if nodetype.IsWindows(n.Labels) || n.Virtual { // their kubelets differ from others of the same role
 		return cmp.Or(nodetype.Pool(n.Labels), nodetype.Name(n.Labels))

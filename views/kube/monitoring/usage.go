@@ -182,7 +182,7 @@ func readBounds(ctx context.Context, reader watchers.Reader, of kinds.ObjectName
 		nodes, read := watchers.ListRows[*kinds.NodeRow](ctx, reader, watchers.Query{GVR: kinds.Nodes(), From: watchers.FromOpenWatch})
 
 		for _, node := range nodes {
-			if read.Conclusive() && cmp.Or(of.Name, node.Name) == node.Name {
+			if read.Conclusive() && !node.Virtual && cmp.Or(of.Name, node.Name) == node.Name {
 				allocatable.Amount = allocatable.Add(node.Allocatable)
 			}
 		}
