@@ -230,18 +230,20 @@ func TestConfigNamesWhatItReadsOfK9s(t *testing.T) {
 		"../../../shared/k9s": {"k9s/views.yaml: columns for 5 views", "k9s/aliases.yaml: 3 alias definitions", "views.yaml:28: unknown resource cool-kid",
 			"skins/dracula.yaml: theme dracula"},
 	} {
-		if _, err := os.Stat(folder); err != nil && folder != "testdata/k9s" {
-			continue
-		}
-		f, err := startWith(t, "k9s: "+folder)
-		if err != nil || f.config.faults != nil {
-			t.Fatal(err, f.config.faults)
-		}
-		got := f.config.sources()
-		for _, want := range wants {
-			if !strings.Contains(got, want) {
-				t.Errorf("%q is missing in\n%s", want, got)
+		t.Run(folder, func(t *testing.T) {
+			if _, err := os.Stat(folder); err != nil && folder != "testdata/k9s" {
+				t.Skipf("k9s' own samples are not beside the repository: %v", err)
 			}
-		}
+			f, err := startWith(t, "k9s: "+folder)
+			if err != nil || f.config.faults != nil {
+				t.Fatal(err, f.config.faults)
+			}
+			got := f.config.sources()
+			for _, want := range wants {
+				if !strings.Contains(got, want) {
+					t.Errorf("%q is missing in\n%s", want, got)
+				}
+			}
+		})
 	}
 }
