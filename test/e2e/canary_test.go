@@ -87,6 +87,38 @@ func testCanaries(t *testing.T) {
 	found.judge(t)
 }
 
+// TestCanaries is the quick form of TestProofCanaries: every planted object as YAML, the logs, and a dump.
+func TestCanaries(t *testing.T) {
+	c := ownLong(t, "--members", "1", "--nodes", "3", "--seed", "none")
+
+	var set canary.Set
+	set.Plant(t, c)
+	found := &findings{set: &set, secrets: map[string]map[string]string{}, markers: map[string]map[string]bool{}}
+
+	t.Run("dump", func(t *testing.T) { dumpCanaries(t, c, found) })
+	t.Run("screen", func(t *testing.T) {
+		x := open(t, c, found, "normal", "--mouse")
+		for _, o := range planted {
+			x.list(o.resource, o.scope, o.name)
+			if x.read("y on "+o.resource+" "+o.name, "y", "yaml") {
+				x.back("yaml")
+			}
+		}
+		x.logs()
+	})
+
+	for _, leak := range found.leaks() {
+		t.Error(leak)
+	}
+
+	markers, of := set.Markers()
+	for _, marker := range markers {
+		if of[marker] != "log" && !found.saw("normal: y on", marker) {
+			t.Errorf("the marker of %q was not seen", of[marker])
+		}
+	}
+}
+
 // cutInDescriptions are the canaries in what a description leaves out: a release is one masked value there, and long annotations are cut.
 var cutInDescriptions = map[string]bool{"manifest of a Helm release": true, "chart of a Helm release": true, "values of a Helm release": true, "applied Deployment": true}
 

@@ -11,3 +11,14 @@ func testReadOnlyViews(t *testing.T) {
 	start := func(t *testing.T) *testcluster.Cluster { return ownLong(t) }
 	inOwnProcess(t, start, func(c *testcluster.Cluster) { scenario.ReadOnlyViews(t, c, false) })
 }
+
+// These views have most of the keys that change something. TestProofReadOnlyViews presses those of all views.
+func TestEveryKeyInReadOnlyMode(t *testing.T) {
+	start := func(t *testing.T) *testcluster.Cluster {
+		return ownLong(t, "--members", "1", "--nodes", "3", "--seed", "none")
+	}
+
+	inOwnProcess(t, start, func(c *testcluster.Cluster) {
+		scenario.ReadOnlyKeysIn(t, c, "pods", "deployments", "secrets", "nodes", "members", "keys")
+	})
+}

@@ -82,6 +82,32 @@ func ReadOnlyViews(t *testing.T, c *testcluster.Cluster, keys bool) {
 	t.Logf("%d views, %d keys, %d frames, %d requests, %d markers", len(x.visited), x.pressed, x.frames, x.asked, len(x.markers))
 }
 
+// ReadOnlyKeysIn is the quick form of [ReadOnlyViews]: it presses every key, but only in the named views.
+func ReadOnlyKeysIn(t *testing.T, c *testcluster.Cluster, names ...string) {
+	var set canary.Set
+	set.Plant(t, c)
+
+	x, _ := newOnlooker(t, c, &set, true)
+	changes := changesOf(t, c)
+
+	for _, name := range names {
+		before := x.pressed
+		if x.visitNamed(name, arguments[name]); x.pressed == before {
+			t.Errorf("no key was pressed in :%s", name)
+		}
+	}
+
+	x.searchFiles()
+	for _, key := range changes() {
+		t.Errorf("%s was changed in read-only mode", key)
+	}
+	if len(x.markers) == 0 {
+		t.Error("nothing beside a secret was seen")
+	}
+
+	t.Logf("%d keys, %d frames, %d requests, %d markers", x.pressed, x.frames, x.asked, len(x.markers))
+}
+
 // asksAboutItself reports whether a request asks who the user is or what they may do, and contains nothing else.
 func asksAboutItself(r testcluster.Request) bool {
 	o, _, err := scheme.Codecs.UniversalDeserializer().Decode(r.Body(), nil, nil)
