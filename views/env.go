@@ -12,9 +12,9 @@ import (
 	"fathom/actions/forward"
 	"fathom/actions/journal"
 	"fathom/analysis/airflow"
+	"fathom/analysis/history"
 	"fathom/analysis/incidents"
 	"fathom/analysis/outage"
-	"fathom/analysis/timeline"
 	"fathom/backup"
 	"fathom/cluster"
 	"fathom/internal/config/k9s"
@@ -83,7 +83,7 @@ type Env struct {
 	Sessions  pane.Sessions  // what goes on behind the panes of this context
 	Scans     keys.SpaceScans
 	Tasks     airflow.Seen
-	Inferred  timeline.Inferred
+	Inferred  history.Inferred
 	Incidents incidents.Engine
 	APILoad   apimetrics.Monitor
 	meters    *metrics.Meters

@@ -13,9 +13,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"fathom/analysis/faults"
+	"fathom/analysis/history"
 	"fathom/analysis/network"
 	"fathom/analysis/rootcause"
-	"fathom/analysis/timeline"
 	"fathom/internal/coverage"
 	"fathom/internal/logline"
 	"fathom/watchers"
@@ -244,7 +244,7 @@ func (r *round) findSuspect(ctx context.Context, f *faults.Fault, x *examination
 		return ""
 	}
 
-	failure := timeline.Failure{Since: f.Since, Resource: f.Of, Dependencies: x.dependencies(f)}
+	failure := history.Failure{Since: f.Since, Resource: f.Of, Dependencies: x.dependencies(f)}
 	if failure.Object = r.Hub.Get(ctx, f.Of.GVR, f.Namespace, f.Name).Object; failure.Object == nil {
 		return ""
 	}
@@ -255,15 +255,15 @@ func (r *round) findSuspect(ctx context.Context, f *faults.Fault, x *examination
 		failure.Events, _ = r.Hub.EventsAbout(ctx, f.Of.Kind, f.Namespace, f.Name, f.UID) // they date scaling and rollbacks
 	}
 
-	changes := timeline.Suspects(ctx, r.Hub, r.Source, failure)
+	changes := history.Suspects(ctx, r.Hub, r.Source, failure)
 	named := slices.Clone(changes[:min(len(changes), 1)])
 
-	ofDependency := func(change *timeline.Entry) bool {
+	ofDependency := func(change *history.Change) bool {
 		return slices.Contains(failure.Dependencies, change.Object.ObjectName)
 	}
 	if i := slices.IndexFunc(changes, ofDependency); i > 0 {
 		named = append(named, changes[i])
 	}
 
-	return timeline.DescribeSuspects(named, f.ObjectName(), f.Since, len(named))
+	return history.DescribeSuspects(named, f.ObjectName(), f.Since, len(named))
 }

@@ -52,7 +52,7 @@ func TestRecordingOf040CanBeContinued(t *testing.T) {
 	}
 
 	recoloured := 0
-	store.Changes(t.Context(), &versions.Cursor{}, versions.Visitor{Change: func(c versions.Change) {
+	store.Changes(t.Context(), &versions.Cursor{}, versions.Visitor{Change: func(c versions.Write) {
 		if strings.Contains(string(c.Before), `"colour":"red"`) && strings.Contains(string(c.After), `"colour":"blue"`) {
 			recoloured++
 		}

@@ -22,7 +22,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
 
-	"fathom/analysis/timeline"
+	"fathom/analysis/history"
 	"fathom/internal/testutil/testsandbox"
 	"fathom/watchers"
 	"fathom/watchers/collect"
@@ -48,7 +48,7 @@ type collected struct {
 	namespace, dir string
 	random         *rand.Rand
 	collector      *collect.Collector
-	latest         atomic.Pointer[timeline.Timeline]
+	latest         atomic.Pointer[history.Timeline]
 
 	mu     sync.Mutex
 	writes []etcdWrite
@@ -109,8 +109,8 @@ func (c *collected) start(t *testing.T) {
 	c.collector.Collect("")
 	c.awaitWatches(t)
 
-	tracker := timeline.NewTracker(timeline.Sources{Hub: hub, History: chooser}, timeline.Query{Namespace: c.namespace})
-	c.latest.Store(&timeline.Timeline{})
+	tracker := history.NewTracker(history.Sources{Hub: hub, History: chooser}, history.Query{Namespace: c.namespace})
+	c.latest.Store(&history.Timeline{})
 	g.Go("timeline", func(ctx context.Context) { tracker.Run(ctx, c.latest.Store) })
 }
 
@@ -232,10 +232,10 @@ func (c *collected) mark(t *testing.T) int64 {
 }
 
 // entries has the steps of folded rows in their own places.
-func (c *collected) entries() (changes, gaps []*timeline.Entry) {
+func (c *collected) entries() (changes, gaps []*history.Change) {
 	for _, entry := range c.latest.Load().Entries {
 		switch {
-		case entry.Type == timeline.Gap && entry.Since().Before(entry.At):
+		case entry.Type == history.Gap && entry.Since().Before(entry.At):
 			gaps = append(gaps, entry)
 		case len(entry.Steps) > 0:
 			changes = append(changes, entry.Steps...)
@@ -244,28 +244,28 @@ func (c *collected) entries() (changes, gaps []*timeline.Entry) {
 		}
 	}
 
-	slices.SortFunc(changes, timeline.Compare)
+	slices.SortFunc(changes, history.Compare)
 	return changes, gaps
 }
 
-func (c *collected) checkTimeline(t *testing.T) (gaps []*timeline.Entry) {
+func (c *collected) checkTimeline(t *testing.T) (gaps []*history.Change) {
 	c.mark(t)
 
 	await(t, "every write is in the timeline, in order, or in a gap", func() error {
-		var changes []*timeline.Entry
+		var changes []*history.Change
 		changes, gaps = c.entries()
 		last := -1
 
 		for _, write := range c.seenInEtcd() {
-			i := slices.IndexFunc(changes, func(entry *timeline.Entry) bool { return entry.Revision == write.revision })
-			inGap := slices.ContainsFunc(gaps, func(gap *timeline.Entry) bool { return write.at.After(gap.Since()) && write.at.Before(gap.At) })
+			i := slices.IndexFunc(changes, func(entry *history.Change) bool { return entry.Revision == write.revision })
+			inGap := slices.ContainsFunc(gaps, func(gap *history.Change) bool { return write.at.After(gap.Since()) && write.at.Before(gap.At) })
 
 			switch {
 			case inGap:
 				continue
 			case i <= last:
 				return fmt.Errorf("%+v is at position %d, after %d", write, i, last)
-			case changes[i].Object.Name != write.Name || (changes[i].Type == timeline.Deletion) != (write.content == ""):
+			case changes[i].Object.Name != write.Name || (changes[i].Type == history.Deletion) != (write.content == ""):
 				return fmt.Errorf("%+v has the row %+v", write, changes[i])
 			case write.content != "" && write.Resource != "secrets" && contentOf(t, changes[i].After) != write.content:
 				return fmt.Errorf("%+v has the version %s", write, changes[i].After)
@@ -298,7 +298,7 @@ func (c *collected) checkRecording(t *testing.T) {
 
 	for _, point := range c.random.Perm(len(writes)) {
 		got, err := c.recordedAt(t, recording, writes[point].revision)
-		nearGap := slices.ContainsFunc(gaps, func(gap *timeline.Entry) bool {
+		nearGap := slices.ContainsFunc(gaps, func(gap *history.Change) bool {
 			return writes[point].at.After(gap.Since().Add(-time.Second)) && writes[point].at.Before(gap.At)
 		})
 		if err != nil && nearGap {
@@ -364,7 +364,7 @@ func (c *collected) testLateKinds(t *testing.T) {
 	for _, want := range []string{"Glaze blue created", "Pod single deleted"} {
 		eventually(t, want, func(context.Context) bool {
 			changes, _ := c.entries()
-			return slices.ContainsFunc(changes, func(e *timeline.Entry) bool { return e.Object.Kind+" "+e.Object.Name+" "+e.Summary == want })
+			return slices.ContainsFunc(changes, func(e *history.Change) bool { return e.Object.Kind+" "+e.Object.Name+" "+e.Summary == want })
 		})
 	}
 }

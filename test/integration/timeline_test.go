@@ -9,12 +9,13 @@ import (
 	"sync"
 	"testing"
 
-	"fathom/analysis/timeline"
+	"fathom/analysis/history"
 	"fathom/internal/testutil/testcluster"
 	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testsandbox"
 	"fathom/watchers"
 	"fathom/watchers/stored"
+	"fathom/watchers/versions"
 )
 
 // historyOfEtcd is one member that holds a cluster's keys, and a chooser that also knows its data directory.
@@ -63,25 +64,25 @@ func (h *historyOfEtcd) putConfigMap(t *testing.T, name string) int64 {
 	return h.put(t, "/registry/configmaps/shop/"+name, fmt.Sprintf(object, name))
 }
 
-func (h *historyOfEtcd) readHistory(t *testing.T) (history *stored.History) {
+func (h *historyOfEtcd) readHistory(t *testing.T) (read *stored.History) {
 	eventually(t, "etcd has a history", func(ctx context.Context) bool {
 		var err error
-		history, err = h.chooser.Running().History(ctx)
+		read, err = h.chooser.Running().History(ctx)
 		return err == nil
 	})
 
-	return history
+	return read
 }
 
 func (h *historyOfEtcd) testFreezeDuringRead(t *testing.T) {
-	history := h.readHistory(t)
+	read := h.readHistory(t)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 
 	freeze := sync.OnceFunc(func() { h.Run(t, "stop", "etcd-1") })
 	defer h.Run(t, "cont", "etcd-1")
 
-	err := history.Changes(ctx, stored.ChangeQuery{Follow: true}, func(stored.Change) error {
+	err := read.Changes(ctx, stored.ChangeQuery{Follow: true}, func(versions.Write) error {
 		freeze()
 		return nil
 	})
@@ -98,7 +99,7 @@ func (h *historyOfEtcd) testTimelineReturnsToEtcd(t *testing.T) {
 	})
 	h.Run(t, "kill", "etcd-1")
 
-	tracker := timeline.NewTracker(timeline.Sources{Hub: testorigin.New().Hub(t), History: h.chooser}, timeline.Query{})
+	tracker := history.NewTracker(history.Sources{Hub: testorigin.New().Hub(t), History: h.chooser}, history.Query{})
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 
@@ -109,7 +110,7 @@ func (h *historyOfEtcd) testTimelineReturnsToEtcd(t *testing.T) {
 	})
 
 	followed := false
-	tracker.Run(ctx, func(shown *timeline.Timeline) {
+	tracker.Run(ctx, func(shown *history.Timeline) {
 		if shown.Reading != "" {
 			return
 		}
@@ -117,7 +118,7 @@ func (h *historyOfEtcd) testTimelineReturnsToEtcd(t *testing.T) {
 		notes += strings.Join(shown.Notes, " ")
 		restart()
 
-		if slices.ContainsFunc(shown.Entries, func(e *timeline.Entry) bool { return e.Object.Name == "later" }) {
+		if slices.ContainsFunc(shown.Entries, func(e *history.Change) bool { return e.Object.Name == "later" }) {
 			followed = true
 			cancel()
 		}
@@ -132,14 +133,14 @@ func (h *historyOfEtcd) testTimelineReturnsToEtcd(t *testing.T) {
 }
 
 func (h *historyOfEtcd) testCompactionOvertakesRead(t *testing.T) {
-	history := h.readHistory(t)
+	read := h.readHistory(t)
 
 	h.putConfigMap(t, "compacted")
 	if _, err := h.Etcd(t).Compact(t.Context(), h.putConfigMap(t, "kept")); err != nil {
 		t.Fatal(err)
 	}
 
-	err := history.Changes(t.Context(), stored.ChangeQuery{}, func(stored.Change) error { return nil })
+	err := read.Changes(t.Context(), stored.ChangeQuery{}, func(versions.Write) error { return nil })
 	if err == nil || strings.Count(err.Error(), "compacted") != 1 {
 		t.Errorf("got %v, want one mention of the compaction", err)
 	}
@@ -152,7 +153,7 @@ func (h *historyOfEtcd) testTimelineAfterRewind(t *testing.T) {
 	}
 	h.readHistory(t)
 
-	tracker := timeline.NewTracker(timeline.Sources{Hub: testorigin.New().Hub(t), History: h.chooser}, timeline.Query{})
+	tracker := history.NewTracker(history.Sources{Hub: testorigin.New().Hub(t), History: h.chooser}, history.Query{})
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 
@@ -162,7 +163,7 @@ func (h *historyOfEtcd) testTimelineAfterRewind(t *testing.T) {
 	})
 
 	var text string
-	tracker.Run(ctx, func(shown *timeline.Timeline) {
+	tracker.Run(ctx, func(shown *history.Timeline) {
 		text = strings.Join(shown.Notes, " ")
 		for _, entry := range shown.Entries {
 			text += "\n" + entry.Object.Name + " " + entry.Summary

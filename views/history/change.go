@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"fathom/analysis/history"
+	"fathom/analysis/revisions"
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -24,7 +25,7 @@ func readerOf(env *views.Env, o pane.Object) (*history.Reader, error) {
 		o = env.WithKey(o)
 	}
 
-	from := history.Sources{Keys: etcdviews.KeyReader(env), Origin: etcdviews.HistoryOrigin(env), Kept: env.Source.Kept()}
+	from := history.KeySources{Keys: etcdviews.KeyReader(env), Origin: etcdviews.HistoryOrigin(env), Kept: env.Source.Kept()}
 	if from.Origin == nil && from.Keys != nil {
 		from.Origin = stored.OfEtcd(env.Cluster.Etcd(), nil)
 	}
@@ -36,7 +37,7 @@ func readerOf(env *views.Env, o pane.Object) (*history.Reader, error) {
 	}
 
 	o = etcdviews.WithKeyIn(from.Keys, o)
-	p := history.NewReader(from, history.Object{GVR: o.GVR, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name, UID: o.UID}, o.Key, o.OtherKey)
+	p := history.NewReader(from, revisions.Object{GVR: o.GVR, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name, UID: o.UID}, o.Key, o.OtherKey)
 	if from.Keys == nil && !p.HasOtherSources() {
 		return nil, fmt.Errorf("cannot read history: %w", env.Lacks(views.Etcd))
 	}
@@ -44,16 +45,16 @@ func readerOf(env *views.Env, o pane.Object) (*history.Reader, error) {
 }
 
 // detailOf returns what a change changed, as far as its source knows.
-func detailOf(ctx context.Context, c *history.Change) ([]string, error) {
-	if c.Entry != nil {
-		return kube.DescribeEntry(ctx, c.Entry), nil
+func detailOf(ctx context.Context, c *history.Row) ([]string, error) {
+	if c.Change != nil {
+		return kube.DescribeEntry(ctx, c.Change), nil
 	}
 
 	states, err := etcdviews.ReadStates(ctx, c.Reader, c.Key, c.Seen, c.Base)
 	return append(wordsOf(c), states.Lines()...), err
 }
 
-func styleOf(c *history.Change) theme.Style {
+func styleOf(c *history.Row) theme.Style {
 	switch {
 	case c.Updates > 0:
 		return theme.Dim
@@ -66,7 +67,7 @@ func styleOf(c *history.Change) theme.Style {
 }
 
 // knownOf returns the time and the writer, as far as they are known.
-func knownOf(c *history.Change) string {
+func knownOf(c *history.Row) string {
 	var s string
 	if at := c.When(); !at.IsZero() {
 		s = at.Local().Format("2006-01-02 15:04:05")
@@ -81,7 +82,7 @@ func knownOf(c *history.Change) string {
 const longText = 40
 
 // wordsOf returns everything that changed, one per line, if the row may have cut it.
-func wordsOf(c *history.Change) (out []string) {
+func wordsOf(c *history.Row) (out []string) {
 	if len(c.Text()) > longText {
 		for _, w := range c.What {
 			out = append(out, "# "+w)

@@ -13,6 +13,7 @@ import (
 
 	"fathom/actions"
 	"fathom/analysis/history"
+	"fathom/analysis/revisions"
 	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/keymap"
@@ -32,14 +33,14 @@ import (
 // historyPane lists who changed what in an object or a key, newest first.
 type historyPane struct {
 	*list.Pane
-	board *feed.StaticSource // of *history.Change
+	board *feed.StaticSource // of *history.Row
 	reads views.Reads
 	retry views.Retry
 	past  *history.Reader // only the running read may access it
 
-	far      history.Reach // how far it was read
-	at       time.Time     // time of the last read
-	err      error         // of the last read
+	far      history.Progress // how far it was read
+	at       time.Time        // time of the last read
+	err      error            // of the last read
 	reading  bool
 	unfolded bool
 	fullDiff bool // only the diff is shown, and the keys move in it
@@ -50,7 +51,7 @@ type historyPane struct {
 // historyRead is the message with the result of a read.
 type historyRead struct {
 	past *history.Reader // identifies the read; results for an earlier past are dropped
-	far  history.Reach
+	far  history.Progress
 	err  error
 }
 
@@ -83,7 +84,7 @@ func newHistory(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	}
 	p.Pane, err = list.New(env, r, list.Spec{
 		Scope: scope, One: "change", Columns: historyColumns(env, first.Object.Name != ""),
-		Order: func(a, b feed.Row) int { return cmp.Compare(a.(*history.Change).Order, b.(*history.Change).Order) },
+		Order: func(a, b feed.Row) int { return cmp.Compare(a.(*history.Row).Order, b.(*history.Row).Order) },
 		Rows:  p.board.Open, Enter: p.enter,
 		Empty: func(st feed.State) string {
 			if st.Phase == feed.Live && p.far.All {
@@ -101,7 +102,7 @@ func newHistory(env *views.Env, r pane.Ref) (pane.Pane, error) {
 
 // newest is the row of the newest change. Before it there may be one for all newer updates of the status.
 func (p *historyPane) newest() int {
-	if p.Shown.Len() > 1 && p.Shown.Row(0).(*history.Change).Updates > 0 && p.Shown.Row(1).(*history.Change).Updates == 0 {
+	if p.Shown.Len() > 1 && p.Shown.Row(0).(*history.Row).Updates > 0 && p.Shown.Row(1).(*history.Row).Updates == 0 {
 		return 1
 	}
 	return 0
@@ -129,7 +130,7 @@ func (p *historyPane) Refresh() tea.Cmd {
 	if err != nil {
 		return views.Toast(err.Error(), true)
 	}
-	p.past, p.far, p.beside.ID = again, history.Reach{}, ""
+	p.past, p.far, p.beside.ID = again, history.Progress{}, ""
 	return p.read((*history.Reader).Next)
 }
 
@@ -151,14 +152,14 @@ func (p *historyPane) read(do func(*history.Reader, context.Context) error) tea.
 		if rows := past.Rows(unfolded); ctx.Err() == nil && err == nil {
 			p.board.Set(views.ReadState(p.Env.Now(), nil).With(past.Gaps...), rows...)
 		}
-		return historyRead{past, past.Reach, err}
+		return historyRead{past, past.Progress, err}
 	})
 }
 
 // ReadAll implements views.allReader.
 func (p *historyPane) ReadAll() tea.Cmd {
 	return p.read(func(all *history.Reader, ctx context.Context) error {
-		for !all.Reach.All && all.Reach.Revisions < history.MaxRevisions {
+		for !all.Progress.All && all.Progress.Revisions < history.MaxRevisions {
 			if err := cmp.Or(all.Next(ctx), ctx.Err()); err != nil {
 				return err
 			}
@@ -203,7 +204,7 @@ func (p *historyPane) more() tea.Cmd {
 
 // look reads the details of the selected change, if there is space for them.
 func (p *historyPane) look() tea.Cmd {
-	c := list.Selected[*history.Change](p.Pane)
+	c := list.Selected[*history.Row](p.Pane)
 	if c == nil {
 		return nil
 	}
@@ -240,7 +241,7 @@ func (p *historyPane) Do(in keymap.Intent) tea.Cmd {
 
 // enter opens the object as it was after a change, or unfolds minor updates.
 func (p *historyPane) enter(row feed.Row) tea.Cmd {
-	switch c := row.(*history.Change); {
+	switch c := row.(*history.Row); {
 	case c.Updates > 1:
 		return p.unfold()
 	case isKept(c):
@@ -275,8 +276,8 @@ func (p *historyPane) watch() tea.Cmd {
 
 // compare compares the two marked revisions, or the selected one with the previous one.
 func (p *historyPane) compare() tea.Cmd {
-	of := list.Marked[*history.Change](p.Pane)
-	if c := list.Selected[*history.Change](p.Pane); c != nil && len(of) == 0 {
+	of := list.Marked[*history.Row](p.Pane)
+	if c := list.Selected[*history.Row](p.Pane); c != nil && len(of) == 0 {
 		of = append(of, c)
 	} else if len(of) != 2 {
 		return views.Toast(fmt.Sprintf("%s: mark exactly two to compare. To diff against the previous version, clear the marks (Esc)",
@@ -299,8 +300,8 @@ func (p *historyPane) compare() tea.Cmd {
 
 // Suggests implements pane.Suggester. Only a version of an object that a history still has can be restored.
 func (p *historyPane) Suggests() keymap.Intent {
-	change := list.Selected[*history.Change](p.Pane)
-	if change != nil && isKept(change) && kube.WhyNotRestorable(change.Entry) == "" {
+	change := list.Selected[*history.Row](p.Pane)
+	if change != nil && isKept(change) && kube.WhyNotRestorable(change.Change) == "" {
 		return actions.RestoreID
 	}
 	if change == nil || change.Reader == nil {
@@ -326,13 +327,13 @@ type restoreChoice struct {
 // On the current version, it offers the previous one.
 func (p *historyPane) PutBack() tea.Cmd {
 	env := p.Env
-	c := list.Selected[*history.Change](p.Pane)
+	c := list.Selected[*history.Row](p.Pane)
 	if c == nil {
 		return views.Toast(p.NoRow(), true)
 	}
 	if isKept(c) {
 		isCurrent := c.Order == p.newest() && env.Hub.Saved().IsZero()
-		return kube.RestoreEntry(env, c.Entry, nil, isCurrent)
+		return kube.RestoreEntry(env, c.Change, nil, isCurrent)
 	}
 	if c.Reader == nil {
 		return views.Toast("this version is no longer in etcd. Restore from a snapshot, or press R on a workload to roll back", true)
@@ -358,7 +359,7 @@ func (p *historyPane) PutBack() tea.Cmd {
 
 	job := views.Job{What: "finding the version to restore", For: p, Awaited: "the history"}
 	return env.Go(job, func(ctx context.Context) tea.Msg {
-		reader := history.NewReader(history.Sources{Keys: c.Reader}, history.Object{}, c.Key, "")
+		reader := history.NewReader(history.KeySources{Keys: c.Reader}, revisions.Object{}, c.Key, "")
 		choice.revision, choice.err = reader.RevisionToRestore(ctx, c.Seen)
 		choice.previous = choice.revision != c.Seen
 		return choice
@@ -404,7 +405,7 @@ func (p *historyPane) Wheel(lines int) tea.Cmd {
 
 // historyColumns returns the columns for an object or for another key. For the latter, the time and the writer are not known.
 func historyColumns(env *views.Env, object bool) []list.Column {
-	type R = *history.Change
+	type R = *history.Row
 	only := func(here bool, c list.Column) list.Column { c.Wide = !here; return c }
 	return []list.Column{
 		only(object, list.When("AGE", "time", func(r R) time.Time { return r.When() }).AsClock(dateOf, env.AsOf)),
@@ -457,7 +458,7 @@ func (p *historyPane) Draw(a draw.Area, focused bool) {
 	}
 	t, v, ok := p.beside.Place(body, p.Shown.Len(), p.LinesNeeded(body.H()), 55)
 	p.DrawTable(body, t, focused)
-	if c := list.Selected[*history.Change](p.Pane); ok && c != nil {
+	if c := list.Selected[*history.Row](p.Pane); ok && c != nil {
 		p.beside.Draw(body, p.Env.Theme, t, v, safe.String(cmp.Or(knownOf(c), "what changed")), c.UID)
 	}
 }

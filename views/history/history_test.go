@@ -151,7 +151,7 @@ func TestHistoryReadsOn(t *testing.T) {
 	rs, _ := s.Ranges()
 	s.Set("/k", "newest")
 	testviews.CarryOut(p.Refresh())
-	if again, _ := s.Ranges(); p.Shown.Row(0).(*history.Change).Version != 351 || p.Shown.Total != history.PageSize || len(again)-len(rs) > history.PageSize+3 {
+	if again, _ := s.Ranges(); p.Shown.Row(0).(*history.Row).Version != 351 || p.Shown.Total != history.PageSize || len(again)-len(rs) > history.PageSize+3 {
 		t.Errorf("read again: %d revisions, the newest %+v, by %d reads", p.Shown.Total, p.Row(), len(again)-len(rs))
 	}
 }
@@ -226,11 +226,11 @@ func TestHistoryBeginsOnAChange(t *testing.T) {
 		s.Set(webKey, deployment(replicas, "web:1", i))
 	}
 	p := openHistory(t, testenv.OfEtcd(t, false, true, s), webKey, 120, 40)
-	if c := list.Selected[*history.Change](p.Pane); c == nil || c.Text() != "replicas 2 → 3" {
+	if c := list.Selected[*history.Row](p.Pane); c == nil || c.Text() != "replicas 2 → 3" {
 		t.Errorf("it begins on %+v of %q", c, toldBy(p))
 	}
 	do(p, keymap.Up)
-	if c := list.Selected[*history.Change](p.Pane); c == nil || c.Updates != 2 {
+	if c := list.Selected[*history.Row](p.Pane); c == nil || c.Updates != 2 {
 		t.Errorf("above it is %+v", c)
 	}
 }
@@ -239,7 +239,7 @@ func TestHistoryBeginsOnAChange(t *testing.T) {
 func TestKineInHistory(t *testing.T) {
 	want := map[string]string{"VERSION": "-"}
 	for _, c := range historyColumns(testenv.Picture(false), false) {
-		if text, _ := c.Cell(&history.Change{Revision: keys.Revision{Revision: 5, CreateRevision: 5}}, testviews.Now); want[c.Title] != "" && text != want[c.Title] {
+		if text, _ := c.Cell(&history.Row{Revision: keys.Revision{Revision: 5, CreateRevision: 5}}, testviews.Now); want[c.Title] != "" && text != want[c.Title] {
 			t.Errorf("%s is %q, want %q", c.Title, text, want[c.Title])
 		}
 	}

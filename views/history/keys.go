@@ -9,7 +9,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/analysis/history"
-	"fathom/analysis/timeline"
 	"fathom/views"
 	etcdviews "fathom/views/etcd"
 	"fathom/views/kube"
@@ -19,19 +18,19 @@ import (
 )
 
 func dateOf(r feed.Row) (at time.Time, estimated bool) {
-	change := r.(*history.Change)
-	if change.Entry != nil {
-		return change.When(), change.Entry.Estimated
+	change := r.(*history.Row)
+	if change.Change != nil {
+		return change.When(), change.Change.Estimated
 	}
 
 	return change.When(), !change.When().Equal(change.By.At)
 }
 
 // dayOf keeps a row without a time among its neighbours.
-func dayOf(r feed.Row) (time.Time, bool) { return r.(*history.Change).NotBefore(), false }
+func dayOf(r feed.Row) (time.Time, bool) { return r.(*history.Row).NotBefore(), false }
 
 // isKept reports whether a row is from the collected history or a recording.
-func isKept(change *history.Change) bool { return change.Entry != nil && change.Entry.Store != nil }
+func isKept(change *history.Row) bool { return change.Change != nil && change.Change.Store != nil }
 
 func (p *historyPane) toggleFullDiff() tea.Cmd {
 	p.fullDiff = !p.fullDiff
@@ -47,10 +46,10 @@ func (p *historyPane) Stop() (was bool) {
 }
 
 // withObject calls do with the selected revision of etcd, or entry with any other row.
-func (p *historyPane) withObject(entry func(*views.Env, *timeline.Entry) tea.Cmd, do func(*history.Change, codec.ObjectID) tea.Cmd) tea.Cmd {
-	return list.WithOne(p.Pane, func(change *history.Change) tea.Cmd {
-		if change.Entry != nil {
-			return entry(p.Env, change.Entry)
+func (p *historyPane) withObject(entry func(*views.Env, *history.Change) tea.Cmd, do func(*history.Row, codec.ObjectID) tea.Cmd) tea.Cmd {
+	return list.WithOne(p.Pane, func(change *history.Row) tea.Cmd {
+		if change.Change != nil {
+			return entry(p.Env, change.Change)
 		}
 
 		id, err := codec.ObjectOf(change.Reader.Prefix(), change.Key)
@@ -64,7 +63,7 @@ func (p *historyPane) withObject(entry func(*views.Env, *timeline.Entry) tea.Cmd
 
 // OpenMoment implements kube.MomentOpener.
 func (p *historyPane) OpenMoment() tea.Cmd {
-	return p.withObject(kube.OpenEntryAt, func(change *history.Change, id codec.ObjectID) tea.Cmd {
+	return p.withObject(kube.OpenEntryAt, func(change *history.Row, id codec.ObjectID) tea.Cmd {
 		revision := change.Revision.Revision
 		switch {
 		case change.Deleted:
@@ -81,8 +80,8 @@ func (p *historyPane) OpenMoment() tea.Cmd {
 func (p *historyPane) Revert() tea.Cmd {
 	env := p.Env
 
-	return p.withObject(kube.RevertEntry, func(change *history.Change, id codec.ObjectID) tea.Cmd {
-		entry := &timeline.Entry{Type: timeline.Update}
+	return p.withObject(kube.RevertEntry, func(change *history.Row, id codec.ObjectID) tea.Cmd {
+		entry := &history.Change{Type: history.Update}
 		entry.Object.GVR = schema.GroupVersionResource{Group: id.Group, Resource: id.Resource}
 		entry.Object.Kind, entry.Object.Namespace, entry.Object.Name = change.Kind, id.Namespace, id.Name
 
@@ -90,11 +89,11 @@ func (p *historyPane) Revert() tea.Cmd {
 		case change.Updates > 0:
 			return views.Toast("a status update cannot be reverted; "+kube.UnfoldKeys+" shows each one", true)
 		case change.Deleted:
-			entry.Type = timeline.Deletion
+			entry.Type = history.Deletion
 		case change.Created():
-			entry.Type = timeline.Creation
+			entry.Type = history.Creation
 		}
-		if entry.Type != timeline.Update || change.First || timeline.IsSecret(entry.Object.GVR) || env.Cluster.ReadOnly() {
+		if entry.Type != history.Update || change.First || history.IsSecret(entry.Object.GVR) || env.Cluster.ReadOnly() {
 			return kube.RevertEntry(env, entry) // it says why not
 		}
 
@@ -108,7 +107,7 @@ func (p *historyPane) Revert() tea.Cmd {
 	})
 }
 
-func readVersions(ctx context.Context, env *views.Env, entry *timeline.Entry, revision int64) error {
+func readVersions(ctx context.Context, env *views.Env, entry *history.Change, revision int64) error {
 	for back, version := range []*[]byte{&entry.After, &entry.Before} {
 		then, err := etcdviews.HistoryOrigin(env).At(ctx, revision-int64(back))
 		if err != nil {

@@ -85,7 +85,7 @@ func historyOf(t *testing.T, env *views.Env, o pane.Object) (*historyPane, []str
 func toldBy(p *historyPane) (out []string) {
 	p.Sync()
 	for _, r := range p.Shown.All() {
-		c := r.(*history.Change)
+		c := r.(*history.Row)
 		at := "-"
 		if !c.When().IsZero() {
 			at = c.When().UTC().Format("15:04:05")

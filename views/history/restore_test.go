@@ -6,6 +6,7 @@ import (
 
 	"fathom/actions"
 	"fathom/analysis/history"
+	"fathom/analysis/revisions"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testetcd"
 	"fathom/internal/testutil/testviews"
@@ -15,11 +16,11 @@ import (
 
 func TestRestoringTheCurrentVersionOffersThePreviousOne(t *testing.T) {
 	etcd := testetcd.Start(t)
-	sources := history.Sources{Keys: keys.NewReader(testviews.OpenEtcd(t, true, etcd.URL).Etcd())}
+	sources := history.KeySources{Keys: keys.NewReader(testviews.OpenEtcd(t, true, etcd.URL).Etcd())}
 	check := func(name string, selected, want int64, wantErr error) {
 		t.Helper()
 
-		got, err := history.NewReader(sources, history.Object{}, webKey, "").RevisionToRestore(t.Context(), selected)
+		got, err := history.NewReader(sources, revisions.Object{}, webKey, "").RevisionToRestore(t.Context(), selected)
 		if got != want || !errors.Is(err, wantErr) {
 			t.Errorf("%s: got %d, %v; want %d, %v", name, got, err, want, wantErr)
 		}

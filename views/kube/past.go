@@ -11,7 +11,7 @@ import (
 
 	"fathom/actions"
 	kubeactions "fathom/actions/kube"
-	"fathom/analysis/timeline"
+	"fathom/analysis/history"
 	"fathom/internal/figure"
 	"fathom/internal/mask"
 	"fathom/keymap"
@@ -62,10 +62,10 @@ func OpenObjectAt(env *views.Env, of schema.GroupResource, namespace, name strin
 }
 
 // OpenEntryAt is [OpenObjectAt] for a change. For a deletion, that is just before it, with the object.
-func OpenEntryAt(env *views.Env, entry *timeline.Entry) tea.Cmd {
+func OpenEntryAt(env *views.Env, entry *history.Change) tea.Cmd {
 	revision, at := entry.Revision, entry.At
 
-	if entry.Type == timeline.Deletion {
+	if entry.Type == history.Deletion {
 		revision = max(revision-1, 0)
 		at = entry.Since().Add(-time.Nanosecond)
 	}
@@ -74,15 +74,15 @@ func OpenEntryAt(env *views.Env, entry *timeline.Entry) tea.Cmd {
 }
 
 // WhyNotRevertible returns "" if an entry has the versions that a revert needs.
-func WhyNotRevertible(entry *timeline.Entry) string {
+func WhyNotRevertible(entry *history.Change) string {
 	switch {
-	case entry.Type == timeline.Deletion:
+	case entry.Type == history.Deletion:
 		return "a deletion cannot be reverted: press ctrl+p to restore the object"
-	case entry.Type == timeline.Creation:
+	case entry.Type == history.Creation:
 		return "a creation cannot be reverted: delete the object instead"
-	case entry.Source == timeline.FromJournal:
+	case entry.Source == history.FromJournal:
 		return "only the journal knows this change: undo it in :journal"
-	case timeline.IsSecret(entry.Object.GVR):
+	case history.IsSecret(entry.Object.GVR):
 		return "cannot revert: the values of Secrets are masked"
 	case entry.Masked && entry.Before != nil:
 		return "cannot revert: this change also set a value that is masked in the recording"
@@ -90,11 +90,11 @@ func WhyNotRevertible(entry *timeline.Entry) string {
 		return "cannot revert: the value is masked in the recording"
 	case entry.Before != nil && entry.After != nil:
 		return ""
-	case entry.Type == timeline.Update && len(entry.Steps) > 0:
+	case entry.Type == history.Update && len(entry.Steps) > 0:
 		return "this row has several changes: press Enter and select one"
-	case entry.Type == timeline.Update, entry.Type == timeline.Rollout, entry.Type == timeline.Scaling:
+	case entry.Type == history.Update, entry.Type == history.Rollout, entry.Type == history.Scaling:
 		return "cannot revert: the earlier values are unknown"
-	case entry.Type == timeline.Helm:
+	case entry.Type == history.Helm:
 		return "roll back a Helm release in :helm"
 	default:
 		return "this row is not a change of an object's fields"
@@ -102,7 +102,7 @@ func WhyNotRevertible(entry *timeline.Entry) string {
 }
 
 // RevertEntry asks to revert a change, or says why that is not possible.
-func RevertEntry(env *views.Env, entry *timeline.Entry) tea.Cmd {
+func RevertEntry(env *views.Env, entry *history.Change) tea.Cmd {
 	if env.Cluster.ReadOnly() {
 		return views.Toast("read-only mode: nothing can be changed", true)
 	}
@@ -115,7 +115,7 @@ func RevertEntry(env *views.Env, entry *timeline.Entry) tea.Cmd {
 }
 
 // ConfirmRevert returns the message that opens the confirmation for reverting a change. It takes time.
-func ConfirmRevert(entry *timeline.Entry) tea.Msg {
+func ConfirmRevert(entry *history.Change) tea.Msg {
 	before, err := watchers.Unstructured(entry.Before)
 	if err != nil {
 		return views.Failed(fmt.Errorf("cannot decode the earlier version: %w", err))
@@ -155,19 +155,19 @@ func ConfirmRevert(entry *timeline.Entry) tea.Msg {
 	}
 }
 
-func objectOfEntry(entry *timeline.Entry) pane.Object {
+func objectOfEntry(entry *history.Change) pane.Object {
 	o := entry.Object
 	return pane.Object{GVR: o.GVR, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name, UID: o.UID}
 }
 
 // WhyNotRestorable returns "" if a history may have the version of an entry.
-func WhyNotRestorable(entry *timeline.Entry) string {
+func WhyNotRestorable(entry *history.Change) string {
 	switch {
 	case entry.Type.IsSymptom() || entry.Object.GVR.Empty():
 		return "this row is not a version of an object"
 	case entry.InEtcd:
 		return ""
-	case timeline.IsSecret(entry.Object.GVR):
+	case history.IsSecret(entry.Object.GVR):
 		return "only the metadata of Secrets is kept: restore from a snapshot"
 	case entry.Store != nil:
 		return ""
@@ -178,15 +178,15 @@ func WhyNotRestorable(entry *timeline.Entry) string {
 
 // RestoreEntry restores the version after a change, or the one before a deletion. For the current version, it offers the
 // previous one. etcd is the origin of etcd's history, or nil.
-func RestoreEntry(env *views.Env, entry *timeline.Entry, etcd *stored.Origin, isCurrent bool) tea.Cmd {
+func RestoreEntry(env *views.Env, entry *history.Change, etcd *stored.Origin, isCurrent bool) tea.Cmd {
 	if why := WhyNotRestorable(entry); why != "" {
 		return views.Toast(why, true)
 	}
-	if isCurrent && entry.Type == timeline.Creation {
+	if isCurrent && entry.Type == history.Creation {
 		return views.Toast("this is the current version, and there is no earlier one", true)
 	}
 
-	before := isCurrent || entry.Type == timeline.Deletion
+	before := isCurrent || entry.Type == history.Deletion
 	until := entry.Revision
 	if !before && until != 0 {
 		until++
@@ -208,7 +208,7 @@ func RestoreEntry(env *views.Env, entry *timeline.Entry, etcd *stored.Origin, is
 	if until == 0 {
 		from = version.Origin().Name + " at " + figure.Clock(entry.Since())
 	}
-	if isCurrent && entry.Type != timeline.Deletion {
+	if isCurrent && entry.Type != history.Deletion {
 		from += " (the previous version)"
 	}
 

@@ -10,7 +10,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"fathom/analysis/timeline"
+	"fathom/analysis/history"
 	"fathom/internal/figure"
 	"fathom/views/document"
 	"fathom/views/list"
@@ -26,7 +26,7 @@ const (
 )
 
 // DescribeEntry returns the text beside a row: its diff, and whatever else is known.
-func DescribeEntry(ctx context.Context, entry *timeline.Entry) []string {
+func DescribeEntry(ctx context.Context, entry *history.Change) []string {
 	var lines []string
 
 	inDetails := slices.ContainsFunc(entry.Details, func(detail string) bool { return strings.HasSuffix(detail, entry.Summary) })
@@ -42,20 +42,20 @@ func DescribeEntry(ctx context.Context, entry *timeline.Entry) []string {
 	return append(lines, stepLines(entry.Steps)...)
 }
 
-func entryDiffLines(ctx context.Context, entry *timeline.Entry) []string {
+func entryDiffLines(ctx context.Context, entry *history.Change) []string {
 	before := encodeForDiff(entry.Before)
 	after := encodeForDiff(entry.After)
 	options := codec.Options{Err: ctx.Err}
 
 	switch {
-	case before != nil && after != nil, entry.Type == timeline.Creation && after != nil, before != nil:
+	case before != nil && after != nil, entry.Type == history.Creation && after != nil, before != nil:
 		return document.DiffLines(codec.Diff("", before, after, options), mostDiffLines)
 	case after != nil:
 		lines := document.DiffLines(codec.Diff("", nil, after, options), mostDiffLines)
 		return append([]string{"# The previous version is not in the history. This is the version after the change:"}, lines...)
-	case timeline.IsSecret(entry.Object.GVR):
+	case history.IsSecret(entry.Object.GVR):
 		return []string{"# The history does not have the values of Secrets."}
-	case len(entry.Details) == 0 && len(entry.Steps) == 0 && entry.Type != timeline.Gap:
+	case len(entry.Details) == 0 && len(entry.Steps) == 0 && entry.Type != history.Gap:
 		return []string{"# No diff is available for this row."}
 	default:
 		return nil
@@ -95,7 +95,7 @@ func encodeObjectForDiff(object *unstructured.Unstructured) []byte {
 	return data
 }
 
-func stepLines(steps []*timeline.Entry) []string {
+func stepLines(steps []*history.Change) []string {
 	if len(steps) == 0 {
 		return nil
 	}
@@ -110,7 +110,7 @@ func stepLines(steps []*timeline.Entry) []string {
 }
 
 // MarkEstimate marks the text of an entry's time if that is not exact.
-func MarkEstimate(entry *timeline.Entry, text string) string {
+func MarkEstimate(entry *history.Change, text string) string {
 	if entry.Estimated {
 		return list.EstimateMark + text
 	}
@@ -119,7 +119,7 @@ func MarkEstimate(entry *timeline.Entry, text string) string {
 }
 
 // NameInTimeline returns KIND/NAME.
-func NameInTimeline(object timeline.Object) string {
+func NameInTimeline(object history.Object) string {
 	switch {
 	case object.Kind == "":
 		return "-"

@@ -41,7 +41,7 @@ type Options struct {
 	// Fallback are the namespaces to collect if all of them together are forbidden.
 	Fallback []string
 	// Import passes on the changes that etcd's history has in some namespaces. It may be nil.
-	Import func(ctx context.Context, selection string, add func(versions.Change))
+	Import func(ctx context.Context, selection string, add func(versions.Write))
 }
 
 // Collector owns the history of one connected cluster. It sends nothing before the first call of Collect. Its methods
@@ -80,7 +80,7 @@ func (c *Collector) Collect(selection string) (started bool) {
 
 	if added := c.current.add(scopesOf(selection)); len(added) > 0 && c.options.Import != nil {
 		c.current.group.Go("importing etcd's history", func(ctx context.Context) {
-			c.options.Import(ctx, strings.Join(added, ","), func(change versions.Change) { c.memory.Load().Import(change, time.Now()) })
+			c.options.Import(ctx, strings.Join(added, ","), func(change versions.Write) { c.memory.Load().Import(change, time.Now()) })
 		})
 	}
 

@@ -145,7 +145,7 @@ func wantChanges(t *testing.T, c *Collector, want string) {
 	var got []string
 	c.Stores()[0].Changes(t.Context(), &versions.Cursor{}, versions.Visitor{
 		Gap: func(gap versions.Gap) { got = append(got, gap.Why) },
-		Change: func(change versions.Change) {
+		Change: func(change versions.Write) {
 			got = append(got, change.Resource.Name)
 			if change.Resource.Name == "secrets" && strings.Contains(string(change.After), "ZQX") {
 				t.Errorf("a Secret has its annotations: %s", change.After)
@@ -314,7 +314,7 @@ func TestASecondCollectorTakesOverTheRecording(t *testing.T) {
 		pass(2 * time.Minute)
 
 		deleted := false
-		second.Stores()[1].Changes(t.Context(), &versions.Cursor{}, versions.Visitor{Change: func(change versions.Change) {
+		second.Stores()[1].Changes(t.Context(), &versions.Cursor{}, versions.Visitor{Change: func(change versions.Write) {
 			deleted = change.Deleted && change.Before != nil
 		}})
 		if text, _ := second.DescribeRecording(); !strings.HasPrefix(text, "recording to") || !deleted {

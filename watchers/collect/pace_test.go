@@ -128,7 +128,7 @@ func TestALongListLetsOthersPass(t *testing.T) {
 
 		pass(time.Minute)
 		created := 0
-		c.Stores()[0].Changes(t.Context(), &versions.Cursor{}, versions.Visitor{Change: func(versions.Change) { created++ }})
+		c.Stores()[0].Changes(t.Context(), &versions.Cursor{}, versions.Visitor{Change: func(versions.Write) { created++ }})
 
 		if created != 100 || !isWatched(c, "fruit0", "") {
 			t.Errorf("%d of 100 objects: %+v", created, c.Status())

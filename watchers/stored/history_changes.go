@@ -14,25 +14,8 @@ import (
 	"fathom/internal/run"
 	"fathom/watchers/encoded"
 	"fathom/watchers/etcd/codec"
+	"fathom/watchers/versions"
 )
-
-// Change is a write of an object.
-type Change struct {
-	Of               schema.GroupVersionResource // without a version if its CRD is unknown
-	Namespace, Name  string
-	Revision         int64
-	Created, Deleted bool
-	// Before and After are encoded as origins serve them. They are nil if the object did not exist, or if that version
-	// is unknown, encrypted or a Secret's.
-	Before, After []byte
-	// At is when a Lease of the control plane was last renewed before the write, usually within seconds. It may be zero.
-	At time.Time
-
-	resource cluster.Resource
-}
-
-// Kind returns the object's kind, or "" if its CRD is unknown.
-func (c Change) Kind() string { return c.resource.Kind }
 
 // ChangeQuery selects changes.
 type ChangeQuery struct {
@@ -57,8 +40,9 @@ func (h *History) HasSecretUpdates() bool { return h.Origin.can.watch == nil }
 const followEvery = time.Second
 
 // Changes calls do with the changes in the spans, oldest first. Of Secrets in a running etcd's own history it only
-// has the deletions, because etcd cannot report a write without sending the value.
-func (h *History) Changes(ctx context.Context, q ChangeQuery, do func(Change) error) error {
+// has the deletions, because etcd cannot report a write without sending the value. Encrypted versions are nil.
+// The time of a write is that of the last renewal of a Lease of the control plane before it, and may be zero.
+func (h *History) Changes(ctx context.Context, q ChangeQuery, do func(versions.Write) error) error {
 	o := h.Origin
 	prefix, err := o.store.prefix(ctx)
 	if err != nil {
@@ -133,7 +117,7 @@ type changeReader struct {
 	origin *Origin
 	prefix string
 	query  ChangeQuery
-	do     func(Change) error
+	do     func(versions.Write) error
 
 	clock     func(key, value []byte) time.Time
 	now       time.Time
@@ -166,8 +150,7 @@ func (r *changeReader) take(ctx context.Context, c keyChange) error {
 
 	id, _ := codec.ObjectOf(r.prefix, c.key) // it was selected
 	of := r.resourceOf(ctx, id, c.revision)
-	change := Change{Of: of.GVR(), Namespace: id.Namespace, Name: id.Name, Revision: c.revision, Created: c.created, Deleted: c.deleted, At: r.now}
-	change.resource = of.Resource
+	change := versions.Write{Resource: of.Resource, Namespace: id.Namespace, Name: id.Name, Revision: c.revision, Created: c.created, Deleted: c.deleted, At: r.now}
 
 	if wanted == wantValues {
 		change.Before = r.serve(of, keyValue{c.key, c.before, c.replaced})

@@ -86,14 +86,14 @@ func isIn(selection, resource, namespace, name string) bool {
 }
 
 // importHistory keeps the changes that etcd is about to compact. Later ones come from the API server, if there is one.
-func (ch *Chooser) importHistory(ctx context.Context, selection string, add func(versions.Change)) {
+func (ch *Chooser) importHistory(ctx context.Context, selection string, add func(versions.Write)) {
 	const retry = 10 * time.Second
 	query := ChangeQuery{Follow: ch.hub.API() == nil}
 
 	for {
 		history, err := ch.History(coverage.Untracked(ctx))
 		if err == nil && history.Origin != nil && !ch.showsForeignEtcd() {
-			err = history.eachChange(ctx, selection, query, func(change versions.Change) error {
+			err = history.eachChange(ctx, selection, query, func(change versions.Write) error {
 				query.After = change.Revision - 1
 				add(change)
 				return nil
@@ -110,26 +110,25 @@ func (ch *Chooser) importHistory(ctx context.Context, selection string, add func
 }
 
 // eachChange is [History.Changes] for the changes in some namespaces that are more than status updates.
-func (h *History) eachChange(ctx context.Context, selection string, query ChangeQuery, do func(versions.Change) error) error {
+func (h *History) eachChange(ctx context.Context, selection string, query ChangeQuery, do func(versions.Write) error) error {
 	query.Select = func(id codec.ObjectID) bool {
 		resource := schema.GroupResource{Group: id.Group, Resource: id.Resource}.String()
 		return !versions.IsNoise(resource) && isIn(selection, resource, id.Namespace, id.Name)
 	}
 
-	return h.Changes(ctx, query, func(c Change) error {
-		before, beforeErr := versions.Describe(c.resource, c.Before)
-		after, afterErr := versions.Describe(c.resource, c.After)
+	return h.Changes(ctx, query, func(c versions.Write) error {
+		before, beforeErr := versions.Describe(c.Resource, c.Before)
+		after, afterErr := versions.Describe(c.Resource, c.After)
 
 		isUpdate := !c.Created && !c.Deleted
 		if isUpdate && afterErr == nil && (beforeErr == nil && !after.DiffersFrom(before) || beforeErr != nil && after.Routine) {
 			return nil
 		}
 
-		return do(versions.Change{
-			Resource: c.resource, Namespace: c.Namespace, Name: c.Name, Revision: c.Revision, At: c.At,
-			Created: c.Created, Deleted: c.Deleted, Before: c.Before, After: c.After,
-			Routine: before.Routine || after.Routine || beforeErr != nil && afterErr != nil && c.Of == kinds.Pods(),
-		})
+		isUnreadPod := beforeErr != nil && afterErr != nil && c.Resource.GVR() == kinds.Pods()
+		c.Routine = before.Routine || after.Routine || isUnreadPod
+
+		return do(c)
 	})
 }
 
@@ -153,7 +152,7 @@ func (ch *Chooser) addKeptDeletions(ctx context.Context, all []*Deleted, selecti
 		counts := map[bool]int{}
 		cutOff := map[bool]time.Time{}
 
-		take := func(c versions.Change) {
+		take := func(c versions.Write) {
 			isLater := isPast && (c.Revision > shown.Revision || c.Revision == 0 && c.At.After(shown.Saved))
 			if !c.Deleted || isLater || !isIn(selection, c.Resource.FullName(), c.Namespace, c.Name) {
 				return

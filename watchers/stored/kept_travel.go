@@ -142,10 +142,10 @@ func (ch *Chooser) travelToChange(ctx context.Context, file *Origin, to moment.T
 type changeSearch struct {
 	from      int64 // 0 for the present
 	direction int64
-	nearest   versions.Change
+	nearest   versions.Write
 }
 
-func (s *changeSearch) consider(change versions.Change) {
+func (s *changeSearch) consider(change versions.Write) {
 	isAhead := s.from == 0 || (change.Revision-s.from)*s.direction > 0
 	isNearer := s.nearest.Revision == 0 || (change.Revision-s.nearest.Revision)*s.direction < 0
 
@@ -156,7 +156,7 @@ func (s *changeSearch) consider(change versions.Change) {
 
 func (s *changeSearch) inStore(ctx context.Context, store *versions.Store, selection string) {
 	store.Changes(ctx, &versions.Cursor{}, versions.Visitor{
-		Change: func(change versions.Change) {
+		Change: func(change versions.Write) {
 			if change.Since.IsZero() && isIn(selection, change.Resource.FullName(), change.Namespace, change.Name) {
 				s.consider(change)
 			}
@@ -180,7 +180,7 @@ func (s *changeSearch) inHistory(ctx context.Context, history *History, selectio
 		query, until = ChangeQuery{After: s.from}, &s.nearest.Revision
 	}
 
-	err := history.eachChange(ctx, selection, query, func(change versions.Change) error {
+	err := history.eachChange(ctx, selection, query, func(change versions.Write) error {
 		if s.consider(change); *until != 0 && change.Revision >= *until {
 			return errFound
 		}
@@ -192,7 +192,7 @@ func (s *changeSearch) inHistory(ctx context.Context, history *History, selectio
 	return err
 }
 
-func describeChange(change versions.Change) string {
+func describeChange(change versions.Write) string {
 	object := cmp.Or(change.Resource.Kind, change.Resource.Name) + " " + change.Name
 
 	switch {

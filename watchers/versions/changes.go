@@ -9,8 +9,8 @@ import (
 	"fathom/watchers/versions/segments"
 )
 
-// Change is a write that was more than a status update.
-type Change struct {
+// Write is one write of an object, as etcd or a store has it. A store keeps those that are more than a status update.
+type Write struct {
 	Resource         cluster.Resource
 	Namespace, Name  string
 	Revision         int64 // 0 if it is unknown, or not one of the cluster's main etcd
@@ -49,7 +49,7 @@ type place struct {
 
 // Visitor receives changes and gaps, newest first: those of routine objects after all others.
 type Visitor struct {
-	Change func(Change)
+	Change func(Write)
 	Gap    func(Gap) // may be nil
 	// Since returns the time before which nothing is needed. It is asked again for each block, and may be nil.
 	Since func(routine bool) time.Time
@@ -156,8 +156,8 @@ func visitBlock(segment *segments.Segment, from segments.Position, visit Visitor
 	return int32(len(block))
 }
 
-func (r record) asChange() Change {
-	change := Change{
+func (r record) asChange() Write {
+	change := Write{
 		Resource: decodeResource(r.resource), Namespace: r.namespace, Name: r.name, Revision: r.revision,
 		Created: r.has(createdFlag), Deleted: r.has(deletedFlag), Routine: r.has(routineFlag),
 		Before: r.before, After: r.value,

@@ -150,7 +150,7 @@ func (m *model) checkDamaged(dir string, written map[int64]time.Time) {
 	var gaps []Gap
 	seen := map[int64]bool{}
 	reader.Changes(m.t.Context(), &Cursor{}, Visitor{
-		Change: func(c Change) { seen[c.Revision] = true },
+		Change: func(c Write) { seen[c.Revision] = true },
 		Gap:    func(gap Gap) { gaps = append(gaps, gap) },
 	})
 
@@ -324,7 +324,7 @@ func TestARecordingKnowsWhetherEqualMasksHideAChange(t *testing.T) {
 	restart()
 
 	var got []Hidden
-	m.Changes(t.Context(), &Cursor{}, Visitor{Change: func(c Change) { got = slices.Insert(got, 0, c.Hidden) }})
+	m.Changes(t.Context(), &Cursor{}, Visitor{Change: func(c Write) { got = slices.Insert(got, 0, c.Hidden) }})
 
 	if want := []Hidden{HiddenUnknown, HiddenSame, HiddenChanged, HiddenChanged, HiddenUnknown}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)

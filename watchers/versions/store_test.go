@@ -146,7 +146,7 @@ func changesOf(t *testing.T, store *Store, cursor *Cursor) string {
 
 	store.Changes(t.Context(), cursor, Visitor{
 		Gap: func(gap Gap) { lines = append(lines, "gap: "+gap.Why) },
-		Change: func(c Change) {
+		Change: func(c Write) {
 			line := fmt.Sprintf("%s %s>%s", c.Name, valueIn(c.Before), valueIn(c.After))
 			if !c.Since.IsZero() {
 				line += " found"

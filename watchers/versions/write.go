@@ -261,7 +261,7 @@ func (s *Store) Lost(at time.Time) (lost []Stream) {
 }
 
 // Import adds a change that etcd's history has. It belongs to no state.
-func (s *Store) Import(change Change, at time.Time) {
+func (s *Store) Import(change Write, at time.Time) {
 	flags := flagIf(change.Created, createdFlag) | flagIf(change.Deleted, deletedFlag) | flagIf(change.Routine, routineFlag)
 
 	s.write(at, func() {

@@ -13,6 +13,7 @@ import (
 	"fathom/watchers"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/stored"
+	"fathom/watchers/versions"
 )
 
 func openHistory(t *testing.T, dataDir, backups string) *stored.History {
@@ -58,7 +59,7 @@ func (in *incident) compare(t *testing.T, history *stored.History, revisions int
 	var got []string
 
 	query := stored.ChangeQuery{Select: func(id codec.ObjectID) bool { return id.Resource == configMaps }}
-	must(t, history.Changes(t.Context(), query, func(c stored.Change) error {
+	must(t, history.Changes(t.Context(), query, func(c versions.Write) error {
 		got = append(got, fmt.Sprint(c.Revision, " ", c.Name, " ", markOf(c.After)))
 		return nil
 	}))

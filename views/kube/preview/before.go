@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"fathom/analysis/timeline"
+	"fathom/analysis/history"
 	"fathom/internal/figure"
 	"fathom/theme"
 	"fathom/ui/pane"
@@ -22,7 +22,7 @@ import (
 type before struct {
 	failing kinds.ObjectName
 	since   time.Time
-	changes []*timeline.Entry // the newest first
+	changes []*history.Change // the newest first
 	note    string
 }
 
@@ -33,13 +33,13 @@ func (b before) tell(t *sheet) {
 		limit = 8
 	}
 
-	t.say(0, theme.Default, "", theme.Default, kube.JoinWith(timeline.DescribeSuspects(b.changes, b.failing, b.since, limit), " ", b.note))
+	t.say(0, theme.Default, "", theme.Default, kube.JoinWith(history.DescribeSuspects(b.changes, b.failing, b.since, limit), " ", b.note))
 }
 
 // whatHappened says what was changed shortly before a workload or a pod stopped working.
 func whatHappened(ctx context.Context, env *views.Env, a *about, o pane.Object, dependencies []kinds.ObjectName) before {
 	since := a.verdict.Since
-	failure := timeline.Failure{Since: since, Events: a.events, Dependencies: dependencies}
+	failure := history.Failure{Since: since, Events: a.events, Dependencies: dependencies}
 	if a.culprit != nil {
 		failure.Node = a.culprit.Node
 	}
@@ -60,7 +60,7 @@ func whatHappened(ctx context.Context, env *views.Env, a *about, o pane.Object, 
 	}
 
 	failure.Object, failure.Resource = workload, kinds.Resource{GVR: o.GVR, Kind: o.Kind}
-	changes := timeline.Suspects(ctx, env.Hub, env.Source, failure)
+	changes := history.Suspects(ctx, env.Hub, env.Source, failure)
 	failing := failure.Resource.NameOf(workload)
 
 	switch created := workload.GetCreationTimestamp().Time; {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"fathom/analysis/timeline"
+	"fathom/analysis/history"
 	"fathom/internal/moment"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -164,8 +164,8 @@ func parseObject(env *views.Env, ref *pane.Ref, arg views.ObjectArg) error {
 }
 
 // queryOf returns what a pane is about, and its name for the title.
-func queryOf(ref pane.Ref, parsed options) (timeline.Query, string) {
-	query := timeline.Query{Namespace: ref.Namespace, Since: parsed.since, Dependencies: parsed.dependencies}
+func queryOf(ref pane.Ref, parsed options) (history.Query, string) {
+	query := history.Query{Namespace: ref.Namespace, Since: parsed.since, Dependencies: parsed.dependencies}
 	object := ref.Object
 
 	switch {
@@ -179,7 +179,7 @@ func queryOf(ref pane.Ref, parsed options) (timeline.Query, string) {
 		return query, object.Name
 	}
 
-	query.Object = timeline.Object{
+	query.Object = history.Object{
 		ObjectName: kinds.ObjectName{Group: object.GVR.Group, Kind: object.Kind, Namespace: object.Namespace, Name: object.Name},
 		GVR:        object.GVR,
 	}

@@ -7,15 +7,15 @@ import (
 	"sync/atomic"
 	"time"
 
-	"fathom/analysis/timeline"
+	"fathom/analysis/history"
 	"fathom/internal/run"
 	"fathom/watchers/feed"
 )
 
 // row is an entry in the list.
 type row struct {
-	*timeline.Entry
-	parent   *timeline.Entry // nil unless it is a step of an expanded row
+	*history.Change
+	parent   *history.Change // nil unless it is a step of an expanded row
 	expanded bool
 }
 
@@ -25,7 +25,7 @@ func (r *row) GetName() string      { return r.Object.Name }
 
 func parentOf(r feed.Row) feed.Row {
 	if parent := r.(*row).parent; parent != nil {
-		return &row{Entry: parent, expanded: true}
+		return &row{Change: parent, expanded: true}
 	}
 
 	return nil
@@ -36,7 +36,7 @@ func newestFirst(a, b feed.Row) int {
 	x := a.(*row)
 	y := b.(*row)
 
-	if order := timeline.Compare(cmp.Or(y.parent, y.Entry), cmp.Or(x.parent, x.Entry)); order != 0 {
+	if order := history.Compare(cmp.Or(y.parent, y.Change), cmp.Or(x.parent, x.Change)); order != 0 {
 		return order
 	}
 
@@ -46,7 +46,7 @@ func newestFirst(a, b feed.Row) int {
 	case x.parent != nil && y.parent == nil:
 		return 1
 	default:
-		return timeline.Compare(y.Entry, x.Entry)
+		return history.Compare(y.Change, x.Change)
 	}
 }
 
@@ -62,7 +62,7 @@ type board struct {
 }
 
 type published struct {
-	timeline *timeline.Timeline
+	timeline *history.Timeline
 	suspect  string
 }
 
@@ -71,7 +71,7 @@ func newBoard(group *run.Group, fault time.Time) *board {
 }
 
 // show ignores the last timeline of a tracker that was replaced.
-func (b *board) show(ctx context.Context, t *timeline.Timeline) {
+func (b *board) show(ctx context.Context, t *history.Timeline) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
@@ -96,7 +96,7 @@ func (b *board) toggle(key string) {
 	b.setRows(b.latest.Load().timeline)
 }
 
-func (b *board) setRows(t *timeline.Timeline) {
+func (b *board) setRows(t *history.Timeline) {
 	if t.Err != nil {
 		b.source.Set(feed.State{Phase: feed.Connecting, Why: t.Err.Error()})
 		return
@@ -113,11 +113,11 @@ func (b *board) setRows(t *timeline.Timeline) {
 
 	for _, entry := range t.Entries {
 		expanded := b.expanded[entry.Key]
-		add(row{Entry: entry, expanded: expanded})
+		add(row{Change: entry, expanded: expanded})
 
 		if expanded {
 			for _, step := range entry.Steps {
-				add(row{Entry: step, parent: entry})
+				add(row{Change: step, parent: entry})
 			}
 		}
 	}

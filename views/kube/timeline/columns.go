@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"fathom/analysis/timeline"
+	"fathom/analysis/history"
 	"fathom/theme"
 	"fathom/views"
 	"fathom/views/kube"
@@ -61,7 +61,7 @@ func formatTime(at, now time.Time) string {
 	}
 }
 
-func formatAbsolute(entry *timeline.Entry) string {
+func formatAbsolute(entry *history.Change) string {
 	return kube.MarkEstimate(entry, entry.At.Local().Format(time.DateTime+" MST"))
 }
 
@@ -69,7 +69,7 @@ func dateOf(r feed.Row) (time.Time, bool) { return r.(*row).At, r.(*row).Estimat
 
 func timeColumn() list.Column {
 	column := list.When("TIME", "time", func(r *row) time.Time { return r.At }).AsClock(dateOf, time.Now)
-	column.Printed = func(r feed.Row) string { return formatAbsolute(r.(*row).Entry) }
+	column.Printed = func(r feed.Row) string { return formatAbsolute(r.(*row).Change) }
 
 	return column
 }
@@ -85,15 +85,15 @@ func objectColumn() list.Column {
 	return column.KindsAndNames().WithPriority(0).WithMin(28).WithWidth(28).WithMax(44)
 }
 
-func styleOf(entry *timeline.Entry) theme.Style {
+func styleOf(entry *history.Change) theme.Style {
 	switch {
-	case entry.Warning, entry.Type == timeline.Deletion, entry.Type == timeline.Gap:
+	case entry.Warning, entry.Type == history.Deletion, entry.Type == history.Gap:
 		return theme.Warn
-	case entry.Type == timeline.Rollout, entry.Type == timeline.Helm:
+	case entry.Type == history.Rollout, entry.Type == history.Helm:
 		return theme.Info
-	case entry.Type == timeline.Creation:
+	case entry.Type == history.Creation:
 		return theme.Good
-	case entry.Type == timeline.PodChurn:
+	case entry.Type == history.PodChurn:
 		return theme.Dim
 	default:
 		return theme.Default
@@ -113,7 +113,7 @@ func changeColumn(th *theme.Theme) list.Column {
 			prefix = string(th.Glyphs().Closed) + " "
 		}
 
-		return prefix + r.Summary, styleOf(r.Entry)
+		return prefix + r.Summary, styleOf(r.Change)
 	})
 	column.Printed = func(r feed.Row) string { return r.(*row).Summary }
 

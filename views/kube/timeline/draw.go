@@ -3,7 +3,7 @@ package timeline
 import (
 	"strings"
 
-	"fathom/analysis/timeline"
+	"fathom/analysis/history"
 	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/theme"
@@ -67,7 +67,7 @@ func (p *timelinePane) DrawDetails(a draw.Area, focused bool) {
 // DetailsExpanded implements views.Detailer.
 func (p *timelinePane) DetailsExpanded() bool { return p.fullDiff }
 
-func (p *timelinePane) drawFullDiff(a draw.Area, entry *timeline.Entry, focused bool) {
+func (p *timelinePane) drawFullDiff(a draw.Area, entry *history.Change, focused bool) {
 	list.Rule(a, p.Env.Theme, 0, safe.String(headingOf(entry)), safe.Text{})
 
 	if p.diff.ID == diffID(entry) {
@@ -76,7 +76,7 @@ func (p *timelinePane) drawFullDiff(a draw.Area, entry *timeline.Entry, focused 
 }
 
 // headingOf has what a narrow list leaves out.
-func headingOf(entry *timeline.Entry) string {
+func headingOf(entry *history.Change) string {
 	heading := kube.MarkEstimate(entry, figure.Clock(entry.At))
 
 	if entry.Object.Kind != "" {

@@ -3,7 +3,7 @@ package timeline
 import (
 	"time"
 
-	"fathom/analysis/timeline"
+	"fathom/analysis/history"
 	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/theme"
@@ -22,7 +22,7 @@ const (
 var spans = []time.Duration{15 * time.Minute, time.Hour, 6 * time.Hour, day, 7 * day, 30 * day, 365 * day}
 
 // histogramStart goes back as far as --since, or else far enough to include the selected row.
-func (p *timelinePane) histogramStart(now time.Time, selected *timeline.Entry) time.Time {
+func (p *timelinePane) histogramStart(now time.Time, selected *history.Change) time.Time {
 	if !p.options.since.IsZero() {
 		return p.options.since
 	}
@@ -37,7 +37,7 @@ func (p *timelinePane) histogramStart(now time.Time, selected *timeline.Entry) t
 }
 
 // drawHistogram draws changes, warnings and a time axis, and returns its height.
-func (p *timelinePane) drawHistogram(a draw.Area, selected *timeline.Entry) int {
+func (p *timelinePane) drawHistogram(a draw.Area, selected *history.Change) int {
 	if a.H() < leastHistogramArea || a.W() < 3*labelWidth || p.Shown.Total == 0 {
 		return 0
 	}
@@ -76,7 +76,7 @@ func (p *timelinePane) drawHistogram(a draw.Area, selected *timeline.Entry) int 
 }
 
 // drawAxis labels both ends, and marks the fault and the selected row.
-func (p *timelinePane) drawAxis(a draw.Area, bins chart.Bins, selected *timeline.Entry) {
+func (p *timelinePane) drawAxis(a draw.Area, bins chart.Bins, selected *history.Change) {
 	glyphs := p.Env.Theme.Glyphs()
 	start := safe.String(formatTime(bins.From, bins.To))
 	end := safe.String(formatTime(bins.To, bins.To))

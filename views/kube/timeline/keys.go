@@ -6,7 +6,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
-	"fathom/analysis/timeline"
+	"fathom/analysis/history"
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -16,19 +16,19 @@ import (
 )
 
 // withVersions says that the timeline is loading if a better source may yet report the selected change.
-func (p *timelinePane) withVersions(do func(*timeline.Entry) tea.Cmd) tea.Cmd {
+func (p *timelinePane) withVersions(do func(*history.Change) tea.Cmd) tea.Cmd {
 	return list.WithOne(p.Pane, func(selected *row) tea.Cmd {
 		if p.shown.Reading != "" && selected.Before == nil && !selected.Source.HasVersions() {
 			return views.Toast("the timeline is still loading", false)
 		}
 
-		return do(selected.Entry)
+		return do(selected.Change)
 	})
 }
 
 // Revert implements kube.Reverter.
 func (p *timelinePane) Revert() tea.Cmd {
-	return p.withVersions(func(entry *timeline.Entry) tea.Cmd { return kube.RevertEntry(p.Env, entry) })
+	return p.withVersions(func(entry *history.Change) tea.Cmd { return kube.RevertEntry(p.Env, entry) })
 }
 
 // PutBack implements kube.Restorer.
@@ -38,14 +38,14 @@ func (p *timelinePane) PutBack() tea.Cmd {
 		etcd = p.shown.History.Origin
 	}
 
-	return p.withVersions(func(entry *timeline.Entry) tea.Cmd {
+	return p.withVersions(func(entry *history.Change) tea.Cmd {
 		return kube.RestoreEntry(p.Env, entry, etcd, p.shown.IsLatest(entry) && p.Env.Hub.Saved().IsZero())
 	})
 }
 
 // OpenMoment implements kube.MomentOpener.
 func (p *timelinePane) OpenMoment() tea.Cmd {
-	return list.WithOne(p.Pane, func(selected *row) tea.Cmd { return kube.OpenEntryAt(p.Env, selected.Entry) })
+	return list.WithOne(p.Pane, func(selected *row) tea.Cmd { return kube.OpenEntryAt(p.Env, selected.Change) })
 }
 
 func (p *timelinePane) toggleSources() tea.Cmd {
@@ -58,9 +58,9 @@ func (p *timelinePane) goToObject() tea.Cmd {
 		object := selected.Object
 
 		switch selected.Type {
-		case timeline.Helm:
+		case history.Helm:
 			return views.Open(pane.Ref{View: "helm", Namespace: object.Namespace, Filter: object.Name})
-		case timeline.Election:
+		case history.Election:
 			return views.Open(pane.Ref{View: "members"})
 		}
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"fathom/analysis/timeline"
+	"fathom/analysis/history"
 	"fathom/internal/coverage"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
@@ -38,17 +38,17 @@ func openWithoutTracker(t *testing.T, ref pane.Ref) *timelinePane {
 	return p
 }
 
-func showEntries(t *testing.T, p *timelinePane, entries ...*timeline.Entry) {
-	p.board.show(t.Context(), &timeline.Timeline{Entries: entries})
+func showEntries(t *testing.T, p *timelinePane, entries ...*history.Change) {
+	p.board.show(t.Context(), &history.Timeline{Entries: entries})
 	p.Sync()
 }
 
-func entryAt(second int, kind, name, summary string) *timeline.Entry {
-	return &timeline.Entry{
+func entryAt(second int, kind, name, summary string) *history.Change {
+	return &history.Change{
 		Key:     name,
 		At:      noon.Add(time.Duration(second) * time.Second),
-		Type:    timeline.Update,
-		Object:  timeline.Object{ObjectName: kinds.ObjectName{Kind: kind, Namespace: "shop", Name: name}},
+		Type:    history.Update,
+		Object:  history.Object{ObjectName: kinds.ObjectName{Kind: kind, Namespace: "shop", Name: name}},
 		Summary: summary,
 	}
 }
@@ -57,7 +57,7 @@ func TestFilterKeepsTheStepsOfAnExpandedRow(t *testing.T) {
 	p := openWithoutTracker(t, pane.Ref{Namespace: "shop", Filter: "rollout"})
 
 	rollout := entryAt(0, "Deployment", "web", "rollout: restarted")
-	rollout.Steps = []*timeline.Entry{entryAt(1, "Pod", "web-a", "pod created")}
+	rollout.Steps = []*history.Change{entryAt(1, "Pod", "web-a", "pod created")}
 	showEntries(t, p, rollout, entryAt(5, "ConfigMap", "settings", "key mode changed"))
 
 	p.Do(keymap.Enter)()
@@ -72,7 +72,7 @@ func TestFilterKeepsTheStepsOfAnExpandedRow(t *testing.T) {
 func TestNewChangeAppearsAboveTheCursor(t *testing.T) {
 	p := openWithoutTracker(t, pane.Ref{Namespace: "shop"})
 
-	var entries []*timeline.Entry
+	var entries []*history.Change
 	for second := range 30 {
 		entries = append(entries, entryAt(second, "ConfigMap", fmt.Sprint("settings-", second), "key mode changed"))
 	}
@@ -106,7 +106,7 @@ func TestWideTerminalShowsWholeRows(t *testing.T) {
 
 	restart := entryAt(0, "Pod", "recommendations-7d58df9489-q9wxg", summary)
 	restart.Manager = "kubectl-client-side-apply"
-	restart.Source = timeline.FromJournal
+	restart.Source = history.FromJournal
 
 	p := openWithoutTracker(t, pane.Ref{Namespace: pane.AllNamespaces})
 	showEntries(t, p, restart)
@@ -116,8 +116,8 @@ func TestWideTerminalShowsWholeRows(t *testing.T) {
 
 func TestSmallPaneSaysWhatIsMissing(t *testing.T) {
 	p := openWithoutTracker(t, pane.Ref{Namespace: "shop"})
-	p.board.show(t.Context(), &timeline.Timeline{
-		Entries: []*timeline.Entry{entryAt(0, "ConfigMap", "settings", "created")},
+	p.board.show(t.Context(), &history.Timeline{
+		Entries: []*history.Change{entryAt(0, "ConfigMap", "settings", "created")},
 		Notes:   []string{strings.Repeat("Events: since 12:00:00. ", 10)},
 		Gaps:    []coverage.Gap{{Resource: "secrets", Level: coverage.Failed, Why: "timeout"}},
 	})

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"fathom/actions"
-	"fathom/analysis/timeline"
+	"fathom/analysis/history"
 	"fathom/views"
 	"fathom/watchers"
 )
@@ -15,8 +15,8 @@ import (
 const mostJournalRecords = 2000
 
 // sourcesOf leaves the journal and the running etcd out of a saved state, which may be another cluster's.
-func sourcesOf(env *views.Env) timeline.Sources {
-	sources := timeline.Sources{Hub: env.Hub, History: env.Source}
+func sourcesOf(env *views.Env) history.Sources {
+	sources := history.Sources{Hub: env.Hub, History: env.Source}
 	if !env.Hub.Saved().IsZero() {
 		return sources
 	}
@@ -24,21 +24,21 @@ func sourcesOf(env *views.Env) timeline.Sources {
 	sources.Etcd = env.Etcd
 	sources.Inferred = &env.Inferred
 	if env.Runner != nil && !env.IsDemo() {
-		sources.Journal = func(ctx context.Context) ([]timeline.JournalRecord, error) { return readJournal(ctx, env) }
+		sources.Journal = func(ctx context.Context) ([]history.JournalRecord, error) { return readJournal(ctx, env) }
 	}
 
 	return sources
 }
 
 // readJournal returns the finished actions in this cluster.
-func readJournal(ctx context.Context, env *views.Env) ([]timeline.JournalRecord, error) {
+func readJournal(ctx context.Context, env *views.Env) ([]history.JournalRecord, error) {
 	all, err := env.Runner.Past(ctx, mostJournalRecords)
 	if len(all) > 0 && env.Cluster.Recognition().Kube.UID == "" {
 		env.Cluster.Recognize(ctx)
 	}
 	here := env.Cluster.Recognition()
 
-	var records []timeline.JournalRecord
+	var records []history.JournalRecord
 	for _, past := range all {
 		isHere := past.Cluster == cmp.Or(here.Names.Context, here.Names.Cluster)
 		if past.UID != "" && here.Kube.UID != "" {
@@ -48,7 +48,7 @@ func readJournal(ctx context.Context, env *views.Env) ([]timeline.JournalRecord,
 			continue
 		}
 
-		records = append(records, timeline.JournalRecord{
+		records = append(records, history.JournalRecord{
 			ID:        past.AuditID,
 			At:        past.At,
 			Resource:  watchers.GVR(past.Object.APIGroup, past.Object.APIVersion, past.Object.Resource),

@@ -1,4 +1,4 @@
-// Package timeline draws :timeline, the list of what changed. The rules are in analysis/timeline.
+// Package timeline draws :timeline, the list of what changed. The rules are in analysis/history.
 package timeline
 
 import (
@@ -11,7 +11,7 @@ import (
 
 	"fathom/actions"
 	"fathom/analysis/authors"
-	"fathom/analysis/timeline"
+	"fathom/analysis/history"
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/ui/pane"
@@ -60,19 +60,19 @@ func openForSelected(env *views.Env, p pane.Pane) tea.Cmd {
 type timelinePane struct {
 	*list.Pane
 	options options
-	query   timeline.Query
+	query   history.Query
 	subject string // in the title
 
 	users     *kube.Authors
 	board     *board
-	tracker   *timeline.Tracker
+	tracker   *history.Tracker
 	stop      context.CancelFunc // nil unless the tracker runs
 	collected bool               // it has started the collection
 
-	shown    *timeline.Timeline // never nil
-	suspect  string             // the key of the last change before the fault
-	progress string             // of reading the history
-	seeking  bool               // the cursor follows the suspect
+	shown    *history.Timeline // never nil
+	suspect  string            // the key of the last change before the fault
+	progress string            // of reading the history
+	seeking  bool              // the cursor follows the suspect
 
 	diff         detail.Text
 	fullDiff     bool // only the diff is shown, and the keys move in it
@@ -95,13 +95,13 @@ func newTimeline(env *views.Env, ref pane.Ref) (pane.Pane, error) {
 		options: parsed,
 		users:   kube.NewAuthors(env),
 		board:   newBoard(env.Group, parsed.fault),
-		shown:   &timeline.Timeline{},
+		shown:   &history.Timeline{},
 		seeking: !parsed.fault.IsZero(),
 		diff:    detail.NewDiff(env),
 	}
 	p.diff.From = sideBySideWidth
 	p.query, p.subject = queryOf(ref, parsed)
-	p.tracker = timeline.NewTracker(sourcesOf(env), p.query)
+	p.tracker = history.NewTracker(sourcesOf(env), p.query)
 
 	p.Pane, err = list.New(env, ref, list.Spec{
 		One:     "change",
@@ -140,7 +140,7 @@ func (p *timelinePane) Open() {
 
 		tracker := p.tracker
 		p.stop = p.Env.Group.Start("timeline", func(ctx context.Context) {
-			tracker.Run(ctx, func(t *timeline.Timeline) { p.board.show(ctx, t) })
+			tracker.Run(ctx, func(t *history.Timeline) { p.board.show(ctx, t) })
 		})
 	}
 }
@@ -166,7 +166,7 @@ func (p *timelinePane) Start() tea.Cmd { return nil }
 // Refresh implements Refresher. It reads everything again, including what the object depends on.
 func (p *timelinePane) Refresh() tea.Cmd {
 	p.stopTracker()
-	p.tracker = timeline.NewTracker(sourcesOf(p.Env), p.query)
+	p.tracker = history.NewTracker(sourcesOf(p.Env), p.query)
 	p.collected = false
 	p.Open()
 
@@ -238,16 +238,16 @@ func (p *timelinePane) Title() pane.Title {
 }
 
 // selected returns the entry under the cursor, or nil.
-func (p *timelinePane) selected() *timeline.Entry {
+func (p *timelinePane) selected() *history.Change {
 	if selected := list.Selected[*row](p.Pane); selected != nil {
-		return selected.Entry
+		return selected.Change
 	}
 
 	return nil
 }
 
 // diffID changes when there is more to say about an entry.
-func diffID(entry *timeline.Entry) string {
+func diffID(entry *history.Change) string {
 	if entry == nil {
 		return ""
 	}

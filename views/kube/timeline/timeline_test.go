@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"fathom/analysis/timeline"
+	"fathom/analysis/history"
 	"fathom/internal/finding"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
@@ -57,18 +57,18 @@ func TestRolloutExpandsBelowItsRow(t *testing.T) {
 	p.Pane.Open() // without the tracker
 	defer p.Close()
 
-	entry := func(second int, kind timeline.Type, name, summary string) *timeline.Entry {
-		return &timeline.Entry{
+	entry := func(second int, kind history.Type, name, summary string) *history.Change {
+		return &history.Change{
 			Key: name, At: noon.Add(time.Duration(second) * time.Second), Type: kind, Summary: summary,
-			Object: timeline.Object{ObjectName: kinds.ObjectName{Kind: "Thing", Namespace: "shop", Name: name}},
+			Object: history.Object{ObjectName: kinds.ObjectName{Kind: "Thing", Namespace: "shop", Name: name}},
 		}
 	}
-	rollout := entry(0, timeline.Rollout, "web", "rollout: image web:1 → 2")
-	rollout.Steps = []*timeline.Entry{entry(1, timeline.PodChurn, "web-a", "pod created"), entry(50, timeline.PodChurn, "web-b", "pod deleted")}
-	later := entry(30, timeline.Deletion, "settings", "deleted")
+	rollout := entry(0, history.Rollout, "web", "rollout: image web:1 → 2")
+	rollout.Steps = []*history.Change{entry(1, history.PodChurn, "web-a", "pod created"), entry(50, history.PodChurn, "web-b", "pod deleted")}
+	later := entry(30, history.Deletion, "settings", "deleted")
 	later.Estimated = true
 
-	p.board.show(t.Context(), &timeline.Timeline{Entries: []*timeline.Entry{rollout, later}})
+	p.board.show(t.Context(), &history.Timeline{Entries: []*history.Change{rollout, later}})
 
 	check := func(want string) {
 		t.Helper()
@@ -107,8 +107,8 @@ func TestAnEarlierDayAndAnUnknownStart(t *testing.T) {
 	p.Pane.Open() // without the tracker
 	defer p.Close()
 
-	older := &timeline.Entry{Key: "older", At: time.Date(2026, 2, 26, 14, 37, 5, 0, time.Local), Summary: strings.Repeat("long ", 40)}
-	p.board.show(t.Context(), &timeline.Timeline{Entries: []*timeline.Entry{older}})
+	older := &history.Change{Key: "older", At: time.Date(2026, 2, 26, 14, 37, 5, 0, time.Local), Summary: strings.Repeat("long ", 40)}
+	p.board.show(t.Context(), &history.Timeline{Entries: []*history.Change{older}})
 	p.Sync()
 
 	frame := testviews.Frame(p, 78, 20)

@@ -1,0 +1,296 @@
+package history
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"fathom/analysis/revisions"
+	"fathom/cluster"
+	"fathom/internal/diff/changes"
+	"fathom/internal/figure"
+	"fathom/watchers/etcd/keys"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+)
+
+// maxSkew is how much the times of the same change can differ between etcd and another source.
+const maxSkew = 2 * time.Second
+
+// readOlder takes the changes that etcd no longer has, or all if it has none, from the object's timeline. why begins the
+// note that the user sees, and says why these are needed.
+func (p *Reader) readOlder(ctx context.Context, why string) error {
+	p.Progress.All, p.Progress.Note, p.older = true, why+" changes are unavailable.", nil
+
+	var object *unstructured.Unstructured
+	var err error
+
+	switch oldest := p.oldest(); {
+	case oldest == nil:
+		object, err = p.current(ctx)
+	case oldest.Object == nil && len(p.from.Kept) == 0: // not an object, or encrypted
+		return nil
+	case oldest.Object != nil:
+		object = &unstructured.Unstructured{Object: oldest.Object}
+	}
+
+	excerpt := NewExcerpt(time.Time{})
+	unread := ""
+	if object != nil {
+		p.Object.Kind, p.Object.UID = object.GetKind(), string(object.GetUID())
+		p.Object.GVR.Version = object.GroupVersionKind().Version
+		unread = p.infer(ctx, excerpt, object)
+	}
+
+	name := kinds.ObjectName{Group: p.Object.GVR.Group, Kind: p.Object.Kind, Namespace: p.Object.Namespace, Name: p.Object.Name}
+	if excerpt.AddKept(ctx, p.from.Kept, name) {
+		unread += " The collected history has gaps; see :timeline."
+	}
+
+	entries := slices.DeleteFunc(excerpt.Entries(), p.isInEtcd)
+	if len(entries) == 0 && object == nil {
+		return err
+	}
+
+	p.arrangeOlder(entries, object)
+	p.Progress.Note = fmt.Sprintf("%s changes come from %s and may be incomplete.%s", why, describeSources(entries), unread)
+
+	return nil
+}
+
+func (p *Reader) resource() kinds.Resource {
+	return kinds.Resource{GVR: p.Object.GVR, Kind: p.Object.Kind}
+}
+
+// infer returns sentences on the sources that it could not read.
+func (p *Reader) infer(ctx context.Context, excerpt *Excerpt, object *unstructured.Unstructured) (unread string) {
+	excerpt.AddMetadata(p.resource(), object)
+
+	if p.from.Hub != nil {
+		if err := excerpt.AddRollouts(ctx, p.from.Hub, p.resource(), object, nil); err != nil {
+			unread += fmt.Sprintf(" Cannot read its %ss: %s.", revisions.KeptIn(object), cluster.Explain(err))
+		}
+	}
+	if p.from.Journal == nil {
+		return unread
+	}
+
+	events, err := p.from.Journal(ctx, p.Object.UID)
+	if err != nil {
+		unread += fmt.Sprintf(" Cannot read fathom's journal: %s.", cluster.Explain(err))
+	}
+
+	for _, event := range events {
+		if status := event.ResponseStatus; status != nil && status.Status != "Failure" {
+			excerpt.AddJournal(p.resource(), JournalRecord{
+				ID: event.AuditID, At: event.RequestReceivedTimestamp.Time, User: event.User.Username,
+				Namespace: p.Object.Namespace, Name: p.Object.Name, UID: p.Object.UID,
+				Title: event.Verb, Message: status.Message,
+			})
+		}
+	}
+
+	return unread
+}
+
+// arrangeOlder makes rows of entries, of the writes without a time, and of the oldest revision in etcd.
+func (p *Reader) arrangeOlder(entries []*Change, object *unstructured.Unstructured) {
+	for _, entry := range slices.Backward(entries) {
+		p.older = append(p.older, p.changeOfEntry(entry))
+	}
+
+	if object != nil {
+		for _, entry := range UndatedWrites(p.resource(), object) {
+			isDated := slices.ContainsFunc(entries, func(other *Change) bool { return other.Manager == entry.Manager })
+			if !isDated {
+				undated := p.changeOfEntry(entry)
+				undated.at, undated.vague = object.GetCreationTimestamp().Add(1), true // some time after the creation
+				p.insertOlder(undated)
+			}
+		}
+	}
+
+	oldest := p.oldest()
+	if oldest == nil {
+		return
+	}
+
+	first := p.oldestChange(oldest)
+	same := slices.IndexFunc(p.older, func(c *Row) bool {
+		if c.Change.Revision != 0 {
+			return c.Change.Revision == oldest.Revision
+		}
+
+		isThen := !c.vague && c.at.Sub(first.at).Abs() <= maxSkew || c.Change.At.Equal(oldest.By.At)
+		return first.Updates == 0 && isThen && cmp.Or(c.Manager, first.Manager) == first.Manager
+	})
+
+	switch {
+	case same < 0:
+		p.insertOlder(first)
+	case p.older[same].Change.Source == FromManagedFields: // etcd knows as much, and has the version
+		p.older[same] = first
+	}
+}
+
+func (p *Reader) insertOlder(change *Row) {
+	i := slices.IndexFunc(p.older, func(other *Row) bool { return !other.at.After(change.at) })
+	if i < 0 {
+		i = len(p.older)
+	}
+
+	p.older = slices.Insert(p.older, i, change)
+}
+
+func describeSources(entries []*Change) string {
+	var names []string
+
+	for _, source := range []struct {
+		Source
+		name string
+	}{
+		{FromEtcd, "the collected history"},
+		{FromWatch, "the collected history"},
+		{FromRecording, "the recording"},
+		{FromReplicaSets, "its ReplicaSets"},
+		{FromControllerRevisions, "its ControllerRevisions"},
+		{FromJournal, "fathom's journal"},
+	} {
+		if slices.ContainsFunc(entries, func(entry *Change) bool { return entry.Source == source.Source }) {
+			names = append(names, source.name)
+		}
+	}
+
+	return listed(append(slices.Compact(names), "managedFields"))
+}
+
+// listed joins words as in "a, b and c".
+func listed(words []string) string {
+	last := len(words) - 1
+	if last == 0 {
+		return words[0]
+	}
+	return strings.Join(words[:last], ", ") + " and " + words[last]
+}
+
+// current reads the object from the API server.
+func (p *Reader) current(ctx context.Context) (*unstructured.Unstructured, error) {
+	o := &p.Object
+	if o.GVR.Version == "" { // a key does not contain the version
+		all, err := p.from.Hub.Resources(ctx)
+		if err != nil {
+			return nil, fmt.Errorf("API discovery failed: %s", cluster.Explain(err))
+		}
+		i := slices.IndexFunc(all.List, func(r cluster.Resource) bool { return r.Name == o.GVR.Resource && r.Group == o.GVR.Group })
+		if i < 0 {
+			return nil, fmt.Errorf("the API server does not serve %s", o.GVR.GroupResource())
+		}
+		o.GVR, o.Kind = all.List[i].GVR(), all.List[i].Kind
+	}
+	u, err := p.from.Hub.Object(ctx, o.GVR, o.Namespace, o.Name)
+	if err != nil {
+		return nil, fmt.Errorf("reading %s %s: %s", o.Kind, path.Join(o.Namespace, o.Name), cluster.Explain(err))
+	}
+	return u, nil
+}
+
+// isInEtcd reports whether an entry is also among the revisions that etcd has with their predecessors.
+func (p *Reader) isInEtcd(entry *Change) bool {
+	oldest := p.oldest()
+
+	switch {
+	case oldest == nil:
+		return false
+	case entry.Revision != 0:
+		return slices.ContainsFunc(p.revisions, func(r keys.Revision) bool { return r.Revision == entry.Revision && !r.First })
+	case entry.Source == FromMetadata, entry.Source == FromManagedFields: // they are the oldest version's
+		return false
+	case entry.At.After(oldest.At.Add(maxSkew)):
+		return true
+	}
+
+	return slices.ContainsFunc(p.revisions, func(r keys.Revision) bool {
+		if r.Changed == nil || !entry.Estimated && r.At.Sub(entry.At).Abs() > maxSkew {
+			return false
+		}
+
+		return entry.User != "" && entry.Manager == r.By.Manager || strings.Contains(strings.Join(r.Changed.What, ", "), entry.What())
+	})
+}
+
+// oldestChange returns the row of the oldest revision that etcd has. There is no earlier one to compare it with, so managedFields must say
+// what changed.
+func (p *Reader) oldestChange(r *keys.Revision) *Row {
+	c := p.changeOf(r)
+	if status := r.By.Subresource == "status"; status || r.Kind == "Lease" {
+		c.update(status)
+		return c
+	}
+	for _, e := range changes.Entries(r.Object) {
+		if e.Manager == r.By.Manager && e.At.Equal(r.By.At) {
+			fields := e.Fields()
+			c.What = []string{owned(fields, len(fields))}
+		}
+	}
+	return c
+}
+
+// owned describes the last write of a manager by the first of the fields that it owns since then.
+func owned(first []string, count int) string {
+	const most = 3
+	if count == 0 {
+		return "last write"
+	}
+	s := "changed " + strings.Join(first[:min(most, len(first))], ", ")
+	if n := count - most; n > 0 {
+		s += " and " + figure.Count(n) + " more"
+	}
+	return s
+}
+
+// changeOfEntry returns a row for a change that is not among etcd's revisions.
+func (p *Reader) changeOfEntry(entry *Change) *Row {
+	c := &Row{
+		NamedRow: feed.NamedRow{UID: entry.Key, Name: entry.Key},
+		Change:   entry, In: p.Object, at: entry.At.UTC(),
+		What: []string{entry.What()}, Manager: entry.Manager, with: entry.User, Source: string(entry.Source),
+	}
+
+	switch {
+	case entry.Source.HasVersions():
+		c.Revision.Revision = entry.Revision
+		c.Deleted = entry.Type == Deletion && entry.After == nil
+	case entry.Record != nil:
+		c.What = []string{entry.Record.Message}
+	case entry.Write != nil:
+		c.What = []string{owned(entry.Write.Fields, entry.Write.Count)}
+		c.By.Operation, c.By.Subresource = entry.Write.Operation, entry.Write.Subresource
+	case entry.Template != nil:
+		c.describeRollout(entry.Template)
+	}
+
+	return c
+}
+
+func (c *Row) describeRollout(template *TemplateRevision) {
+	c.In = template.In
+	c.vague = template.Undated && c.Change.Estimated
+
+	c.Source = fmt.Sprint("revision ", template.Number)
+	if template.In.Kind == "ReplicaSet" {
+		c.Source = fmt.Sprint("ReplicaSet ", template.Number)
+	}
+
+	switch c.What = slices.Clone(template.What); {
+	case template.Rollback:
+		c.What = append(c.What, "rolled back")
+	case len(c.What) == 0:
+		c.What = []string{"pod template changed"}
+	}
+}

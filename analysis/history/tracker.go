@@ -1,0 +1,340 @@
+package history
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"fathom/internal/coverage"
+	"fathom/internal/run"
+	"fathom/watchers"
+	"fathom/watchers/etcd"
+	"fathom/watchers/kinds"
+	"fathom/watchers/stored"
+	"fathom/watchers/versions"
+)
+
+// Sources are what a timeline is read from. All but Hub may be nil.
+type Sources struct {
+	Hub      *watchers.Hub
+	History  *stored.Chooser
+	Etcd     *etcd.Watcher
+	Journal  func(context.Context) ([]JournalRecord, error)
+	Inferred *Inferred
+}
+
+// How often each source is read. A list that takes long is repeated less often; see [pauseAfter].
+const (
+	publishInterval = 250 * time.Millisecond
+	watchInterval   = 2 * time.Second
+	commonInterval  = 10 * time.Second
+	sweepInterval   = time.Minute
+	retryInterval   = 10 * time.Second
+)
+
+// pauseAfter keeps a repeated read below a tenth of the time.
+func pauseAfter(start time.Time, least time.Duration) time.Duration {
+	return max(least, 10*time.Since(start))
+}
+
+// Tracker keeps the timeline of one query current. It keeps what it has found between calls of Run.
+type Tracker struct {
+	sources Sources
+	query   Query
+	running sync.Mutex
+	reread  chan struct{}
+
+	// These are set before the readers start.
+	served   catalog
+	scope    scope
+	resolved bool
+
+	// Each of these belongs to one reader.
+	listings     map[string]listing
+	seenPods     sets.Set[*kinds.PodRow]
+	seenEvents   sets.Set[*kinds.EventRow]
+	recorder     *recorder
+	lastRevision int64
+	cursors      map[*versions.Store]*versions.Cursor
+
+	mu      sync.Mutex
+	found   findings
+	dirty   bool
+	settled chan struct{} // wakes the publisher
+}
+
+// The readers whose first result a timeline waits for.
+const (
+	readingObjects = "reading objects"
+	readingEvents  = "reading events"
+	readingHistory = "reading history"
+	readingKept    = "reading changes"
+)
+
+// NewTracker returns a tracker that has not read anything yet.
+func NewTracker(sources Sources, query Query) *Tracker {
+	return &Tracker{
+		sources:  sources,
+		query:    query,
+		reread:   make(chan struct{}, 1),
+		settled:  make(chan struct{}, 1),
+		listings: map[string]listing{},
+		cursors:  map[*versions.Store]*versions.Cursor{},
+		recorder: newRecorder(),
+		found:    newFindings(),
+	}
+}
+
+// Reread makes the tracker read the journal and the common resources now, as after an action.
+func (t *Tracker) Reread() { run.Wake(t.reread) }
+
+// Run reads the sources until ctx ends, and calls publish with each new timeline. It waits for an earlier call to end.
+func (t *Tracker) Run(ctx context.Context, publish func(*Timeline)) {
+	t.running.Lock()
+	defer t.running.Unlock()
+
+	for !t.resolved {
+		err := t.resolve(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+
+		if err != nil {
+			publish(&Timeline{Err: err})
+			if !run.Sleep(ctx, retryInterval, t.reread) {
+				return
+			}
+		}
+	}
+
+	t.add(t.sources.Inferred.recall(t.sources.History.Kept())...)
+
+	readers := t.sources.Hub.Group()
+	defer readers.Stop()
+
+	readers.Go("timeline of watched objects", t.followWatches)
+	readers.Go("timeline of listed objects", t.followLists)
+	readers.Go("timeline of etcd's history", t.followHistory)
+	readers.Go("timeline of the collected history", t.followKept)
+
+	for {
+		start := time.Now()
+		if timeline := t.assembleIfChanged(); timeline != nil {
+			publish(timeline)
+		}
+
+		if !run.Sleep(ctx, pauseAfter(start, publishInterval), t.settled) {
+			return
+		}
+	}
+}
+
+func (t *Tracker) resolve(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+
+	discovered, err := t.sources.Hub.Resources(ctx)
+	if err != nil {
+		return err
+	}
+
+	ctx, ledger := coverage.Track(ctx)
+	t.served = newCatalog(discovered.List)
+	if t.scope, err = resolveScope(ctx, t.sources.Hub, t.served, t.query); err != nil || ctx.Err() != nil {
+		return err
+	}
+
+	for _, failure := range discovered.Partial {
+		if t.scope.members == nil {
+			coverage.Record(ctx, coverage.Gap{Resource: failure.GroupVersion, Level: coverage.Failed, Why: failure.Err, Optional: true})
+		}
+	}
+
+	t.setGaps("scope", ledger.Gaps())
+	t.resolved = true
+
+	return nil
+}
+
+// isSaved reports whether the objects never change.
+func (t *Tracker) isSaved() bool { return !t.sources.Hub.Saved().IsZero() }
+
+// waitToRepeat returns false if the reader should end.
+func (t *Tracker) waitToRepeat(ctx context.Context, pause time.Duration, wake <-chan struct{}) bool {
+	if t.isSaved() || !run.Sleep(ctx, pause, wake) {
+		return false
+	}
+
+	if resumed, paused := t.sources.Hub.Paused(); paused {
+		select {
+		case <-resumed:
+		case <-ctx.Done():
+		}
+	}
+
+	return ctx.Err() == nil
+}
+
+func (t *Tracker) followWatches(ctx context.Context) {
+	defer func() { t.seenPods, t.seenEvents = nil, nil }() // a hidden timeline must not keep replaced rows alive
+
+	for {
+		start := time.Now()
+		t.readEvents(ctx)
+		t.readPods(ctx)
+		t.readLiveElections()
+
+		pause := pauseAfter(start, watchInterval)
+		if t.finish(ctx, readingEvents) { // that included the wait for the first lists
+			pause = watchInterval
+		}
+
+		if !t.waitToRepeat(ctx, pause, nil) {
+			return
+		}
+	}
+}
+
+// followLists sweeps again only what has failed while a history reports every change.
+func (t *Tracker) followLists(ctx context.Context) {
+	var nextFullSweep time.Time
+
+	for {
+		start := time.Now()
+		full := !start.Before(nextFullSweep)
+		t.readJournal(ctx)
+
+		for _, resource := range t.served.all {
+			if isSwept(resource) && ctx.Err() == nil && (full || isCommon(resource)) && t.needsSweep(resource) {
+				t.sweepResource(ctx, resource)
+			}
+		}
+		t.finish(ctx, readingObjects)
+
+		pause := pauseAfter(start, commonInterval)
+		if full {
+			nextFullSweep = time.Now().Add(pauseAfter(start, sweepInterval))
+			pause = min(pause, sweepInterval)
+		}
+
+		if !t.waitToRepeat(ctx, pause, t.reread) {
+			return
+		}
+	}
+}
+
+func (t *Tracker) needsSweep(resource kinds.Resource) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	gaps, swept := t.found.gaps[resource.GVR.GroupResource().String()]
+	failed := slices.ContainsFunc(gaps, coverage.Gap.Fails)
+	forbidden := slices.ContainsFunc(gaps, func(gap coverage.Gap) bool { return gap.Level == coverage.Forbidden })
+	last, listed := t.listings[resource.GVR.GroupResource().String()]
+
+	if forbidden && !listed { // each attempt would be a denial in the audit log
+		return false
+	}
+
+	if swept && !failed && t.isCollectedSince(resource, last.at) {
+		return false
+	}
+
+	// etcd's history has no metadata of Secrets, and so no field managers.
+	return !swept || failed || !t.found.following || IsSecret(resource.GVR)
+}
+
+// update changes the findings. change reports whether the timeline is now different.
+func (t *Tracker) update(change func(*findings) bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	if change(&t.found) {
+		t.dirty = true
+	}
+}
+
+// finish notes that a reader has its first result, and reports whether that is news.
+func (t *Tracker) finish(ctx context.Context, reader string) (first bool) {
+	if ctx.Err() != nil {
+		return false
+	}
+
+	t.update(func(s *findings) bool {
+		first = slices.Contains(s.pending, reader)
+		s.pending = slices.DeleteFunc(s.pending, func(pending string) bool { return pending == reader })
+
+		return first
+	})
+
+	if first {
+		run.Wake(t.settled)
+	}
+
+	return first
+}
+
+func (t *Tracker) setGaps(source string, gaps []coverage.Gap) {
+	t.update(func(s *findings) bool {
+		old := s.gaps[source]
+		s.gaps[source] = gaps
+
+		return !slices.Equal(old, gaps)
+	})
+}
+
+// isWanted leaves out what has no time, as in some dumps.
+func (t *Tracker) isWanted(entry *Change) bool {
+	return !entry.At.IsZero() && !entry.At.Before(t.query.Since) && t.scope.hasEntry(entry) && !t.isAfterShown(entry)
+}
+
+// isAfterShown reports whether a history has a change that is still to come at the moment to which time travel has led.
+func (t *Tracker) isAfterShown(entry *Change) bool {
+	switch shown := t.sources.History.Choice().From; {
+	case shown == nil || shown.Estimate == nil:
+		return false
+	case entry.Revision != 0:
+		return entry.Revision > shown.Revision
+	default:
+		return entry.Since().After(laterOf(shown.Saved, shown.Estimate.Until).Add(2 * clockSlack))
+	}
+}
+
+func (t *Tracker) add(entries ...*Change) {
+	for _, entry := range entries {
+		if t.isWanted(entry) {
+			t.update(func(s *findings) bool { return s.storeFor(entry).put(entry) })
+			t.sources.Inferred.remember(entry)
+		}
+	}
+}
+
+// isNew reports whether add would keep an entry that it does not have yet.
+func (t *Tracker) isNew(entry *Change) bool {
+	if !t.isWanted(entry) || entry.At.Before(t.oldestKept()) {
+		return false
+	}
+
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	return t.found.storeFor(entry).entries[entry.Key] == nil
+}
+
+func (t *Tracker) oldestKept() time.Time {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	return laterOf(t.query.Since, t.found.changes.floor)
+}
+
+func laterOf(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+
+	return b
+}
