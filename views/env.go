@@ -84,6 +84,7 @@ type Env struct {
 	Scans     keys.SpaceScans
 	Tasks     airflow.Seen
 	Inferred  history.Inferred
+	OpenLists history.OpenLists
 	Incidents incidents.Engine
 	APILoad   apimetrics.Monitor
 	meters    *metrics.Meters

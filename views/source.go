@@ -28,7 +28,7 @@ func (e *Env) Present() *Env { return cmp.Or(e.present, e) }
 // rules and lock, for restores, and has none of its watchers. Cancelling its Group closes it alone.
 func (e *Env) OpenSaved(ctx context.Context, source string, revision int64) (*Env, error) {
 	return e.openState(func(owner *run.Group) (*stored.Chooser, error) {
-		return e.Present().Source.OpenSaved(ctx, owner, source, revision)
+		return e.Present().Source.OpenSaved(ctx, owner, source, revision, e.History().StateAt)
 	})
 }
 

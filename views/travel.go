@@ -31,7 +31,9 @@ func OpenAt(env *Env, revision int64, at time.Time, command string) tea.Cmd {
 // Travel returns the Env of another moment in the history of e's file or context. It is a saved state, as from
 // [Env.OpenSaved]. A step that reaches the present returns [stored.ErrPresent].
 func (e *Env) Travel(ctx context.Context, to moment.Target) (*Env, error) {
-	return e.openState(func(owner *run.Group) (*stored.Chooser, error) { return e.Source.Travel(ctx, owner, to) })
+	return e.openState(func(owner *run.Group) (*stored.Chooser, error) {
+		return e.Source.Travel(ctx, owner, to, e.History().StateAt)
+	})
 }
 
 // Past returns the origin of a state that time travel has led to, or nil for any other source.

@@ -114,8 +114,8 @@ func (c *testCase) read(t *testing.T) *Timeline {
 		tracker.found.history = &stored.History{Origin: &stored.Origin{}, Spans: c.Spans}
 	}
 	for i, change := range c.History {
-		if change := change.encode(t, int64(100+i)); tracker.selects(idOf(change)) {
-			tracker.record(change)
+		if change := change.encode(t, int64(100+i)); tracker.request().selects(idOf(change)) {
+			tracker.etcd.record(tracker.request(), change)
 		}
 	}
 

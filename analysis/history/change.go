@@ -13,6 +13,7 @@ import (
 
 	"fathom/analysis/revisions"
 	"fathom/watchers/kinds"
+	"fathom/watchers/stored"
 	"fathom/watchers/versions"
 )
 
@@ -86,9 +87,6 @@ type Change struct {
 	MaskedSame bool
 	// InEtcd means that etcd's history had the revision when it was read.
 	InEtcd bool
-	// Store is nil unless it has the change, under the time Stored.
-	Store  *versions.Store
-	Stored time.Time
 
 	// These are nil unless the change was inferred from them.
 	Template *TemplateRevision
@@ -101,6 +99,12 @@ type Change struct {
 	Details []string
 	// Steps are the entries that this one stands for, oldest first.
 	Steps []*Change
+
+	// store is nil unless it has the change, under the time storedAt.
+	store    *versions.Store
+	storedAt time.Time
+	// deleted is nil unless the request was for deletions.
+	deleted *stored.Deleted
 
 	workload kinds.ObjectName // of a pod or a ReplicaSet
 	// window is how long before At the change may have happened, if that is more than the sources' clocks differ.
@@ -143,6 +147,9 @@ type Write struct {
 
 // Since returns the earliest time at which the change may have happened, or at which a gap began.
 func (e *Change) Since() time.Time { return e.At.Add(-e.window) }
+
+// IsKept reports whether the collected history or a recording has the change.
+func (e *Change) IsKept() bool { return e.store != nil }
 
 // Author returns the field manager with its user, such as "fathom (ada)".
 func (e *Change) Author() string {

@@ -210,7 +210,7 @@ func groupRepeats(updates []*Change) []*Change {
 	group.Estimated = last.Estimated
 	group.Revision = last.Revision
 	group.delay = last.delay
-	group.InEtcd, group.Store, group.Stored = last.InEtcd, last.Store, last.Stored
+	group.InEtcd, group.store, group.storedAt = last.InEtcd, last.store, last.storedAt
 
 	return []*Change{group}
 }

@@ -26,7 +26,7 @@ func watchedChange(revision int64, before, after string) versions.Write {
 }
 
 func TestOneChangeInSeveralSourcesIsOneSuspect(t *testing.T) {
-	store, excerpt := versions.NewStore(versions.Limits{}), NewExcerpt(time.Time{})
+	store, gathered := versions.NewStore(versions.Limits{}), newMerger(time.Time{})
 	change := watchedChange(7, "1 fast", "1 slow")
 
 	if label := newRecorder().keptEntries(store, watchedChange(6, "1 fast", "2 fast")); phraseOf(label[0], kinds.ObjectName{}) != "" {
@@ -34,16 +34,16 @@ func TestOneChangeInSeveralSourcesIsOneSuspect(t *testing.T) {
 	}
 
 	encrypted := versions.Write{Namespace: "shop", Name: "settings", Revision: 7, At: noon.Add(-2 * time.Second)}
-	excerpt.add(newRecorder().entriesOf(helm.ConfigMaps, encrypted)...)
-	excerpt.add(newRecorder().keptEntries(store, change)...)
+	gathered.add(newRecorder().entriesOf(helm.ConfigMaps, encrypted)...)
+	gathered.add(newRecorder().keptEntries(store, change)...)
 
 	for name, second := range map[string]int{"settings": 2, "other": -60} {
 		inferred := updateAt(name, second, 0)
 		inferred.Source, inferred.ofData = FromManagedFields, true
-		excerpt.add(inferred)
+		gathered.add(inferred)
 	}
 
-	entries := excerpt.Entries()
+	entries := gathered.merged()
 	if len(entries) != 2 {
 		t.Fatalf("got %s", summariesOf(&Timeline{Entries: entries}))
 	}

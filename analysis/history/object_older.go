@@ -11,13 +11,13 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"fathom/analysis/revisions"
 	"fathom/cluster"
 	"fathom/internal/diff/changes"
 	"fathom/internal/figure"
 	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
+	"fathom/watchers/versions"
 )
 
 // maxSkew is how much the times of the same change can differ between etcd and another source.
@@ -28,32 +28,27 @@ const maxSkew = 2 * time.Second
 func (p *Reader) readOlder(ctx context.Context, why string) error {
 	p.Progress.All, p.Progress.Note, p.older = true, why+" changes are unavailable.", nil
 
+	sources := keptSources(p.from.Chooser, p.from.Chooser.Kept())
+
 	var object *unstructured.Unstructured
 	var err error
 
 	switch oldest := p.oldest(); {
 	case oldest == nil:
 		object, err = p.current(ctx)
-	case oldest.Object == nil && len(p.from.Kept) == 0: // not an object, or encrypted
+	case oldest.Object == nil && len(sources) == 0: // not an object, or encrypted
 		return nil
 	case oldest.Object != nil:
 		object = &unstructured.Unstructured{Object: oldest.Object}
 	}
 
-	excerpt := NewExcerpt(time.Time{})
-	unread := ""
 	if object != nil {
 		p.Object.Kind, p.Object.UID = object.GetKind(), string(object.GetUID())
 		p.Object.GVR.Version = object.GroupVersionKind().Version
-		unread = p.infer(ctx, excerpt, object)
+		sources = append([]source{&objectSource{from: p.from, resource: p.resource(), object: object}}, sources...)
 	}
 
-	name := kinds.ObjectName{Group: p.Object.GVR.Group, Kind: p.Object.Kind, Namespace: p.Object.Namespace, Name: p.Object.Name}
-	if excerpt.AddKept(ctx, p.from.Kept, name) {
-		unread += " The collected history has gaps; see :timeline."
-	}
-
-	entries := slices.DeleteFunc(excerpt.Entries(), p.isInEtcd)
+	entries, unread := p.readSources(ctx, sources)
 	if len(entries) == 0 && object == nil {
 		return err
 	}
@@ -68,35 +63,24 @@ func (p *Reader) resource() kinds.Resource {
 	return kinds.Resource{GVR: p.Object.GVR, Kind: p.Object.Kind}
 }
 
-// infer returns sentences on the sources that it could not read.
-func (p *Reader) infer(ctx context.Context, excerpt *Excerpt, object *unstructured.Unstructured) (unread string) {
-	excerpt.AddMetadata(p.resource(), object)
+// readSources returns the changes that etcd does not have, and sentences on what could not be read.
+func (p *Reader) readSources(ctx context.Context, sources []source) (older []*Change, unread string) {
+	gathered, hasGaps := newMerger(time.Time{}), false
 
-	if p.from.Hub != nil {
-		if err := excerpt.AddRollouts(ctx, p.from.Hub, p.resource(), object, nil); err != nil {
-			unread += fmt.Sprintf(" Cannot read its %ss: %s.", revisions.KeptIn(object), cluster.Explain(err))
+	r := gathered.requestFor(objectNamed(p.resource(), p.Object.Namespace, p.Object.Name, "").ObjectName)
+	r.gap = func(versions.Gap) { hasGaps = true }
+	_ = readAll(ctx, r, sources...) // these report what they lack as notes and gaps
+
+	for _, s := range sources {
+		for _, note := range s.reach(p.Object.Namespace).notes {
+			unread += " " + note
 		}
 	}
-	if p.from.Journal == nil {
-		return unread
+	if hasGaps {
+		unread += " The collected history has gaps; see :timeline."
 	}
 
-	events, err := p.from.Journal(ctx, p.Object.UID)
-	if err != nil {
-		unread += fmt.Sprintf(" Cannot read fathom's journal: %s.", cluster.Explain(err))
-	}
-
-	for _, event := range events {
-		if status := event.ResponseStatus; status != nil && status.Status != "Failure" {
-			excerpt.AddJournal(p.resource(), JournalRecord{
-				ID: event.AuditID, At: event.RequestReceivedTimestamp.Time, User: event.User.Username,
-				Namespace: p.Object.Namespace, Name: p.Object.Name, UID: p.Object.UID,
-				Title: event.Verb, Message: status.Message,
-			})
-		}
-	}
-
-	return unread
+	return slices.DeleteFunc(gathered.merged(), p.isInEtcd), unread
 }
 
 // arrangeOlder makes rows of entries, of the writes without a time, and of the oldest revision in etcd.

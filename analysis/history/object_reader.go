@@ -22,7 +22,6 @@ import (
 	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
 	"fathom/watchers/stored"
-	"fathom/watchers/versions"
 )
 
 const (
@@ -35,12 +34,12 @@ type KeySources struct {
 	Keys    *keys.Reader
 	Hub     *watchers.Hub
 	Origin  *stored.Origin // that of the keys; it dates their revisions
-	Kept    []*versions.Store
+	Chooser *stored.Chooser
 	Journal func(ctx context.Context, uid string) ([]journal.Event, error) // what fathom did to an object
 }
 
 // Reader collects the changes of an object or a key: first all revisions that etcd still has, then older changes from other sources
-// (older.go). It is not safe for concurrent use.
+// (object_older.go). It is not safe for concurrent use.
 type Reader struct {
 	from   KeySources
 	Object revisions.Object // has no name if the key does not belong to an object

@@ -87,8 +87,11 @@ func combineHistories(old, entry *Change) *Change {
 	}
 
 	best.InEtcd = old.InEtcd || entry.InEtcd
-	if best.Store == nil {
-		best.Store, best.Stored = other.Store, other.Stored
+	if best.store == nil {
+		best.store, best.storedAt = other.store, other.storedAt
+	}
+	if old.deleted != nil {
+		best.deleted = old.deleted.Combined(entry.deleted)
 	}
 	if best.Estimated && !other.Estimated {
 		best.At, best.Estimated, best.window = other.At, false, 0

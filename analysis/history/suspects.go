@@ -12,6 +12,7 @@ import (
 
 	"fathom/analysis/helm"
 	"fathom/analysis/refs"
+	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
@@ -31,28 +32,24 @@ type Failure struct {
 
 // Suspects returns the changes in the hour before a failure that may have led to it, newest first. It reads no Secret data,
 // because the audit log would show that for everything that the user moves past. What it cannot read, it leaves out.
-func Suspects(ctx context.Context, reader watchers.Reader, source *stored.Chooser, failure Failure) []*Change {
+func Suspects(ctx context.Context, reader watchers.Reader, chooser *stored.Chooser, failure Failure) []*Change {
 	object := objectOf(failure.Resource, failure.Object)
 	created := failure.Object.GetCreationTimestamp().Time
 	configuration := configurationOf(failure.Object)
 
-	excerpt := NewExcerpt(failure.Since.Add(-recentEnough))
-	excerpt.add(creationEntry(object, created)) // it explains the first scaling event
-	_ = excerpt.AddRollouts(ctx, reader, failure.Resource, failure.Object, failure.Events)
-	excerpt.addConfigMaps(ctx, reader, object.Namespace, configuration)
-	excerpt.addNode(ctx, reader, failure.Node)
-	for _, name := range failure.Dependencies {
-		excerpt.addDependency(ctx, reader, name)
+	gathered := newMerger(failure.Since.Add(-recentEnough))
+	kept := keptSources(chooser, chooser.Kept())
+
+	r := gathered.requestFor(append(slices.Concat(configuration, failure.Dependencies), object.ObjectName)...)
+	_ = readAll(ctx, r, append([]source{failureSource{reader: reader, failure: failure}}, kept...)...)
+
+	if len(kept) == 0 && len(configuration) > 0 { // a collection has imported what etcd has
+		r = gathered.requestFor(configuration...)
+		r.served.byName = map[string]kinds.Resource{"configmaps": helm.ConfigMaps, "secrets": helm.Secrets}
+		_ = readAll(coverage.Untracked(ctx), r, loadedEtcd(chooser))
 	}
 
-	if stores := source.Kept(); len(stores) > 0 {
-		excerpt.AddKept(ctx, stores, append(slices.Concat(configuration, failure.Dependencies), object.ObjectName)...)
-	} else if len(configuration) > 0 { // a file, whose history is used only if it is loaded
-		excerpt.addFromHistory(ctx, source.LoadedHistory(), helm.ConfigMaps, configuration)
-		excerpt.addFromHistory(ctx, source.LoadedHistory(), helm.Secrets, configuration)
-	}
-
-	suspects := slices.DeleteFunc(excerpt.Entries(), func(entry *Change) bool {
+	suspects := slices.DeleteFunc(gathered.merged(), func(entry *Change) bool {
 		cameWithIt := entry.Type == Creation && !entry.At.After(created.Add(faultSlack))
 		if slices.Contains(failure.Dependencies, entry.Object.ObjectName) {
 			cameWithIt = !entry.At.After(created.Add(faultSlack))
@@ -62,6 +59,30 @@ func Suspects(ctx context.Context, reader watchers.Reader, source *stored.Choose
 
 	slices.Reverse(suspects)
 	return suspects
+}
+
+// failureSource infers changes from the present state of what a failing workload depends on.
+type failureSource struct {
+	withoutStates
+	reader  watchers.Reader
+	failure Failure
+}
+
+func (failureSource) reach(string) reach { return reach{name: "the current objects"} }
+
+func (s failureSource) changes(ctx context.Context, r request) error {
+	f := s.failure
+
+	r.add(creationEntry(objectOf(f.Resource, f.Object), f.Object.GetCreationTimestamp().Time)) // it explains the first scaling event
+	err := r.addRollouts(ctx, s.reader, f.Resource, f.Object, f.Events)
+
+	r.addConfigMaps(ctx, s.reader, f.Object.GetNamespace(), configurationOf(f.Object))
+	r.addNode(ctx, s.reader, f.Node)
+	for _, name := range f.Dependencies {
+		r.addDependency(ctx, s.reader, name)
+	}
+
+	return err
 }
 
 func isConfiguration(kind string) bool { return kind == "ConfigMap" || kind == "Secret" }
@@ -76,7 +97,7 @@ func configurationOf(object *unstructured.Unstructured) (names []kinds.ObjectNam
 	return names
 }
 
-func (x *Excerpt) addConfigMaps(ctx context.Context, reader watchers.Reader, namespace string, used []kinds.ObjectName) {
+func (r request) addConfigMaps(ctx context.Context, reader watchers.Reader, namespace string, used []kinds.ObjectName) {
 	const most = 1000 // so that a namespace with very many does not take long
 	if !slices.ContainsFunc(used, func(name kinds.ObjectName) bool { return name.Kind == "ConfigMap" }) {
 		return
@@ -91,12 +112,12 @@ func (x *Excerpt) addConfigMaps(ctx context.Context, reader watchers.Reader, nam
 			enough()
 		}
 		if slices.Contains(used, objectOf(helm.ConfigMaps, meta).ObjectName) {
-			x.AddMetadata(helm.ConfigMaps, meta)
+			r.addMetadata(helm.ConfigMaps, meta)
 		}
 	}))
 }
 
-func (x *Excerpt) addDependency(ctx context.Context, reader watchers.Reader, name kinds.ObjectName) {
+func (r request) addDependency(ctx context.Context, reader watchers.Reader, name kinds.ObjectName) {
 	resource, ok := watchers.ResourceNamed(ctx, reader, name)
 	if !ok || resource.GVR == kinds.Nodes() || resource.GVR == kinds.Pods() {
 		return
@@ -108,8 +129,8 @@ func (x *Excerpt) addDependency(ctx context.Context, reader watchers.Reader, nam
 			events, _ := watchers.ListRows[*kinds.EventRow](ctx, reader, query)
 			slices.SortFunc(events, func(a, b *kinds.EventRow) int { return b.Last.Compare(a.Last) })
 
-			x.add(creationEntry(objectOf(resource, workload), workload.GetCreationTimestamp().Time))
-			_ = x.AddRollouts(ctx, reader, resource, workload, events)
+			r.add(creationEntry(objectOf(resource, workload), workload.GetCreationTimestamp().Time))
+			_ = r.addRollouts(ctx, reader, resource, workload, events)
 		}
 		return
 	}
@@ -117,12 +138,12 @@ func (x *Excerpt) addDependency(ctx context.Context, reader watchers.Reader, nam
 	query := watchers.Query{GVR: resource.GVR, Namespace: name.Namespace, Fields: "metadata.name=" + name.Name}
 	reader.List(ctx, query, watchers.AsMetadata(func(meta *unstructured.Unstructured) {
 		if meta.GetName() == name.Name {
-			x.AddMetadata(resource, meta)
+			r.addMetadata(resource, meta)
 		}
 	}))
 }
 
-func (x *Excerpt) addNode(ctx context.Context, reader watchers.Reader, name string) {
+func (r request) addNode(ctx context.Context, reader watchers.Reader, name string) {
 	if name == "" {
 		return
 	}
@@ -133,12 +154,12 @@ func (x *Excerpt) addNode(ctx context.Context, reader watchers.Reader, name stri
 		return
 	}
 
-	x.add(conditionEntries(&node, nil)...)
+	r.add(conditionEntries(&node, nil)...)
 
 	for _, taint := range node.Spec.Taints {
 		if taint.TimeAdded != nil && !isConditionTaint("taint "+taint.Key) {
 			about := objectOf(kinds.ResourceOf(kinds.Nodes()), &node)
-			x.add(&Change{
+			r.add(&Change{
 				Key: keyOf(about, taint.Key), At: taint.TimeAdded.Time, Type: NodeStatus, Object: about,
 				Summary: "was tainted with " + taint.Key, Source: FromStatus, Warning: true,
 			})

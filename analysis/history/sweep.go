@@ -63,7 +63,7 @@ func (t *Tracker) sweepResource(ctx context.Context, resource kinds.Resource) {
 				return
 			}
 
-			t.add(metadataEntries(resource, meta, t.oldestKept())...)
+			t.add(metadataEntries(resource, meta, t.oldestWanted(false))...)
 			if isWorkload(objectOf(resource, meta).ObjectName) {
 				workloads = append(workloads, withoutAnnotations(meta))
 			}

@@ -26,8 +26,6 @@ type Timeline struct {
 	// EventsSince is the time of the oldest event. Warnings before it are unknown. It is zero if there are no events.
 	EventsSince time.Time
 
-	// History is nil until it has been read, and if that failed.
-	History *stored.History
 	// Notes say how far back each source reaches, and what was dropped. They are untrusted.
 	Notes []string
 	// Alert is the one of the notes that the user must not miss, or "".
@@ -35,7 +33,8 @@ type Timeline struct {
 	// DiffsSince is when the longest history with versions begins, or zero if there is none.
 	DiffsSince time.Time
 
-	restores  []time.Time // sorted
+	etcd      *stored.History // nil until it has been read, and if that failed
+	restores  []time.Time     // sorted
 	latest    map[kinds.ObjectName]int64
 	successor map[string]string
 }
@@ -61,7 +60,7 @@ func successorsOf(rows []*Change) map[string]string {
 
 // IsLatest reports whether an entry is known to be the last change of its object.
 func (t *Timeline) IsLatest(entry *Change) bool {
-	reachesPresent := t.History == nil || t.History.Ends.IsZero()
+	reachesPresent := t.etcd == nil || t.etcd.Ends.IsZero()
 	return reachesPresent && entry.Revision != 0 && t.latest[entry.Object.ObjectName] == entry.Revision
 }
 
@@ -157,7 +156,7 @@ func (t *Tracker) assembleIfChanged() *Timeline {
 
 // snapshot copies what assembling needs, so that the readers can go on meanwhile.
 func (f *findings) snapshot() (*Timeline, []*Change) {
-	timeline := &Timeline{Warnings: f.warnings, EventsSince: f.eventsSince, History: f.history}
+	timeline := &Timeline{Warnings: f.warnings, EventsSince: f.eventsSince, etcd: f.history}
 	if len(f.pending) > 0 {
 		timeline.Reading = f.pending[0]
 	}
@@ -175,7 +174,7 @@ func (f *findings) snapshot() (*Timeline, []*Change) {
 		timeline.DiffsSince = earliestKnown(f.kept.since, f.history.Spans[0].Since)
 	}
 
-	entries := slices.AppendSeq(slices.Collect(maps.Values(f.changes.entries)), maps.Values(f.churn.entries))
+	entries := f.all()
 	if floor := f.changes.floor; !floor.IsZero() {
 		entries = append(entries, gapEntry("dropped", floor, "older rows were dropped to limit memory"))
 	}
@@ -202,18 +201,14 @@ func earliestKnown(a, b time.Time) time.Time {
 
 // arrange turns what the sources report into rows.
 func (t *Timeline) arrange(entries []*Change, since time.Time) {
-	slices.SortFunc(entries, Compare)
-	if !slices.ContainsFunc(t.Gaps, hidesRollouts) {
-		entries = inferScaling(entries)
-	}
-	entries = orderByRevision(mergeDuplicates(entries), t.restores)
+	entries = merge(entries, !slices.ContainsFunc(t.Gaps, hidesRollouts), t.restores)
 
 	t.latest = map[kinds.ObjectName]int64{}
 	for _, entry := range entries {
 		name := entry.Object.ObjectName
 		t.latest[name] = cmp.Or(entry.Revision, t.latest[name])
 
-		if entry.Source == FromEtcd && entry.Store != nil { // etcd may have compacted it since
+		if entry.Source == FromEtcd && entry.IsKept() { // etcd may have compacted it since
 			t.DiffsSince = earliestKnown(t.DiffsSince, entry.At)
 		}
 
@@ -229,7 +224,7 @@ func (t *Timeline) arrange(entries []*Change, since time.Time) {
 		since = t.Entries[0].At
 	}
 
-	for _, gap := range historyGaps(t.History, t.DiffsSince) {
+	for _, gap := range historyGaps(t.etcd, t.DiffsSince) {
 		if gap.At.After(since) {
 			t.Entries = append(t.Entries, gap)
 		}

@@ -10,21 +10,9 @@ import (
 
 	"fathom/internal/coverage"
 	"fathom/internal/run"
-	"fathom/watchers"
-	"fathom/watchers/etcd"
 	"fathom/watchers/kinds"
-	"fathom/watchers/stored"
 	"fathom/watchers/versions"
 )
-
-// Sources are what a timeline is read from. All but Hub may be nil.
-type Sources struct {
-	Hub      *watchers.Hub
-	History  *stored.Chooser
-	Etcd     *etcd.Watcher
-	Journal  func(context.Context) ([]JournalRecord, error)
-	Inferred *Inferred
-}
 
 // How often each source is read. A list that takes long is repeated less often; see [pauseAfter].
 const (
@@ -42,6 +30,7 @@ func pauseAfter(start time.Time, least time.Duration) time.Duration {
 
 // Tracker keeps the timeline of one query current. It keeps what it has found between calls of Run.
 type Tracker struct {
+	*merger
 	sources Sources
 	query   Query
 	running sync.Mutex
@@ -53,16 +42,12 @@ type Tracker struct {
 	resolved bool
 
 	// Each of these belongs to one reader.
-	listings     map[string]listing
-	seenPods     sets.Set[*kinds.PodRow]
-	seenEvents   sets.Set[*kinds.EventRow]
-	recorder     *recorder
-	lastRevision int64
-	cursors      map[*versions.Store]*versions.Cursor
+	listings   map[string]listing
+	seenPods   sets.Set[*kinds.PodRow]
+	seenEvents sets.Set[*kinds.EventRow]
+	etcd       *etcdSource
+	kept       map[*versions.Store]*keptSource
 
-	mu      sync.Mutex
-	found   findings
-	dirty   bool
 	settled chan struct{} // wakes the publisher
 }
 
@@ -76,16 +61,23 @@ const (
 
 // NewTracker returns a tracker that has not read anything yet.
 func NewTracker(sources Sources, query Query) *Tracker {
-	return &Tracker{
+	t := &Tracker{
+		merger:   newMerger(query.Since),
 		sources:  sources,
 		query:    query,
 		reread:   make(chan struct{}, 1),
 		settled:  make(chan struct{}, 1),
 		listings: map[string]listing{},
-		cursors:  map[*versions.Store]*versions.Cursor{},
-		recorder: newRecorder(),
-		found:    newFindings(),
+		kept:     map[*versions.Store]*keptSource{},
 	}
+	t.accepts, t.inferred = t.isWanted, sources.Inferred
+	t.etcd = newEtcdSource(sources.Chooser, t.openEtcd)
+
+	return t
+}
+
+func (t *Tracker) request() request {
+	return request{scope: t.scope, served: t.served, add: t.add, since: t.oldestWanted, gap: t.addGap}
 }
 
 // Reread makes the tracker read the journal and the common resources now, as after an action.
@@ -110,7 +102,7 @@ func (t *Tracker) Run(ctx context.Context, publish func(*Timeline)) {
 		}
 	}
 
-	t.add(t.sources.Inferred.recall(t.sources.History.Kept())...)
+	t.add(t.sources.Inferred.recall(t.sources.Chooser.Kept())...)
 
 	readers := t.sources.Hub.Group()
 	defer readers.Stop()
@@ -247,16 +239,6 @@ func (t *Tracker) needsSweep(resource kinds.Resource) bool {
 	return !swept || failed || !t.found.following || IsSecret(resource.GVR)
 }
 
-// update changes the findings. change reports whether the timeline is now different.
-func (t *Tracker) update(change func(*findings) bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-
-	if change(&t.found) {
-		t.dirty = true
-	}
-}
-
 // finish notes that a reader has its first result, and reports whether that is news.
 func (t *Tracker) finish(ctx context.Context, reader string) (first bool) {
 	if ctx.Err() != nil {
@@ -286,14 +268,13 @@ func (t *Tracker) setGaps(source string, gaps []coverage.Gap) {
 	})
 }
 
-// isWanted leaves out what has no time, as in some dumps.
 func (t *Tracker) isWanted(entry *Change) bool {
-	return !entry.At.IsZero() && !entry.At.Before(t.query.Since) && t.scope.hasEntry(entry) && !t.isAfterShown(entry)
+	return t.isInPeriod(entry) && t.scope.hasEntry(entry) && !t.isAfterShown(entry)
 }
 
 // isAfterShown reports whether a history has a change that is still to come at the moment to which time travel has led.
 func (t *Tracker) isAfterShown(entry *Change) bool {
-	switch shown := t.sources.History.Choice().From; {
+	switch shown := t.sources.Chooser.Choice().From; {
 	case shown == nil || shown.Estimate == nil:
 		return false
 	case entry.Revision != 0:
@@ -303,18 +284,9 @@ func (t *Tracker) isAfterShown(entry *Change) bool {
 	}
 }
 
-func (t *Tracker) add(entries ...*Change) {
-	for _, entry := range entries {
-		if t.isWanted(entry) {
-			t.update(func(s *findings) bool { return s.storeFor(entry).put(entry) })
-			t.sources.Inferred.remember(entry)
-		}
-	}
-}
-
 // isNew reports whether add would keep an entry that it does not have yet.
 func (t *Tracker) isNew(entry *Change) bool {
-	if !t.isWanted(entry) || entry.At.Before(t.oldestKept()) {
+	if !t.isWanted(entry) || entry.At.Before(t.oldestWanted(false)) {
 		return false
 	}
 
@@ -322,13 +294,6 @@ func (t *Tracker) isNew(entry *Change) bool {
 	defer t.mu.Unlock()
 
 	return t.found.storeFor(entry).entries[entry.Key] == nil
-}
-
-func (t *Tracker) oldestKept() time.Time {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-
-	return laterOf(t.query.Since, t.found.changes.floor)
 }
 
 func laterOf(a, b time.Time) time.Time {

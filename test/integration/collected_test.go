@@ -101,7 +101,7 @@ func (c *collected) start(t *testing.T) {
 	hub, err := watchers.NewHub(g, connected.Kube().Config(), watchers.Options{Client: connected.Kube().ClientFor})
 	must(t, err)
 
-	chooser := stored.NewChooser(g, connected, hub, stored.NewWitness(), stored.FileOptions{})
+	chooser := stored.NewChooser(g, connected, hub, stored.FileOptions{})
 	chooser.EnableCollection()
 
 	c.collector = chooser.Collector()
@@ -109,7 +109,7 @@ func (c *collected) start(t *testing.T) {
 	c.collector.Collect("")
 	c.awaitWatches(t)
 
-	tracker := history.NewTracker(history.Sources{Hub: hub, History: chooser}, history.Query{Namespace: c.namespace})
+	tracker := history.NewTracker(history.Sources{Hub: hub, Chooser: chooser}, history.Query{Namespace: c.namespace})
 	c.latest.Store(&history.Timeline{})
 	g.Go("timeline", func(ctx context.Context) { tracker.Run(ctx, c.latest.Store) })
 }

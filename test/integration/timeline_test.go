@@ -34,7 +34,7 @@ func TestHistoryUnderDisruptions(t *testing.T) {
 	connected := testsandbox.Open(t, readOnly(etcdOptions(t, h.Cluster)))
 	files := stored.FileOptions{DataDir: filepath.Join(h.HostRoot(), "var/lib/etcd"), WorkDir: t.TempDir()}
 
-	h.chooser = stored.NewChooser(g, connected, watchers.NewHubOf(g, nil, watchers.Options{}), stored.NewWitness(), files)
+	h.chooser = stored.NewChooser(g, connected, watchers.NewHubOf(g, nil, watchers.Options{}), files)
 	if err := h.chooser.Choose(stored.Etcd); err != nil {
 		t.Fatal(err)
 	}
@@ -99,7 +99,7 @@ func (h *historyOfEtcd) testTimelineReturnsToEtcd(t *testing.T) {
 	})
 	h.Run(t, "kill", "etcd-1")
 
-	tracker := history.NewTracker(history.Sources{Hub: testorigin.New().Hub(t), History: h.chooser}, history.Query{})
+	tracker := history.NewTracker(history.Sources{Hub: testorigin.New().Hub(t), Chooser: h.chooser}, history.Query{})
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 
@@ -153,7 +153,7 @@ func (h *historyOfEtcd) testTimelineAfterRewind(t *testing.T) {
 	}
 	h.readHistory(t)
 
-	tracker := history.NewTracker(history.Sources{Hub: testorigin.New().Hub(t), History: h.chooser}, history.Query{})
+	tracker := history.NewTracker(history.Sources{Hub: testorigin.New().Hub(t), Chooser: h.chooser}, history.Query{})
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 

@@ -25,7 +25,7 @@ func readerOf(env *views.Env, o pane.Object) (*history.Reader, error) {
 		o = env.WithKey(o)
 	}
 
-	from := history.KeySources{Keys: etcdviews.KeyReader(env), Origin: etcdviews.HistoryOrigin(env), Kept: env.Source.Kept()}
+	from := history.KeySources{Keys: etcdviews.KeyReader(env), Origin: etcdviews.HistoryOrigin(env), Chooser: env.Source}
 	if from.Origin == nil && from.Keys != nil {
 		from.Origin = stored.OfEtcd(env.Cluster.Etcd(), nil)
 	}

@@ -30,7 +30,7 @@ func dateOf(r feed.Row) (at time.Time, estimated bool) {
 func dayOf(r feed.Row) (time.Time, bool) { return r.(*history.Row).NotBefore(), false }
 
 // isKept reports whether a row is from the collected history or a recording.
-func isKept(change *history.Row) bool { return change.Change != nil && change.Change.Store != nil }
+func isKept(change *history.Row) bool { return change.Change != nil && change.Change.IsKept() }
 
 func (p *historyPane) toggleFullDiff() tea.Cmd {
 	p.fullDiff = !p.fullDiff

@@ -79,7 +79,7 @@ func envOnFile(t *testing.T, running *testetcd.Server, file string, revision int
 		}
 	})
 
-	env.Source = stored.NewChooser(env.Group, env.Cluster, env.Hub, stored.NewWitness(), stored.FileOptions{})
+	env.Source = stored.NewChooser(env.Group, env.Cluster, env.Hub, stored.FileOptions{})
 	env, err := env.OpenSaved(t.Context(), file, revision)
 	if err != nil {
 		t.Fatal(err)

@@ -21,7 +21,6 @@ import (
 	"fathom/views/document"
 	"fathom/watchers"
 	"fathom/watchers/etcd/codec"
-	"fathom/watchers/stored"
 )
 
 // The keys that the views of the past share, besides [RestoreKey].
@@ -169,7 +168,7 @@ func WhyNotRestorable(entry *history.Change) string {
 		return ""
 	case history.IsSecret(entry.Object.GVR):
 		return "only the metadata of Secrets is kept: restore from a snapshot"
-	case entry.Store != nil:
+	case entry.IsKept():
 		return ""
 	default:
 		return "the history has no version for this row: restore from a snapshot"
@@ -177,8 +176,8 @@ func WhyNotRestorable(entry *history.Change) string {
 }
 
 // RestoreEntry restores the version after a change, or the one before a deletion. For the current version, it offers the
-// previous one. etcd is the origin of etcd's history, or nil.
-func RestoreEntry(env *views.Env, entry *history.Change, etcd *stored.Origin, isCurrent bool) tea.Cmd {
+// previous one. shown is the entry's timeline, or nil.
+func RestoreEntry(env *views.Env, entry *history.Change, shown *history.Timeline, isCurrent bool) tea.Cmd {
 	if why := WhyNotRestorable(entry); why != "" {
 		return views.Toast(why, true)
 	}
@@ -186,26 +185,13 @@ func RestoreEntry(env *views.Env, entry *history.Change, etcd *stored.Origin, is
 		return views.Toast("this is the current version, and there is no earlier one", true)
 	}
 
-	before := isCurrent || entry.Type == history.Deletion
-	until := entry.Revision
-	if !before && until != 0 {
-		until++
-	}
-
-	o := entry.Object
-	var version *stored.Deleted
-	if entry.Store != nil {
-		version = env.Source.KeptVersion(entry.Store, o.GVR, o.Namespace, o.Name, until, entry.Stored).WithVersion(entry.Version(before))
-	}
-	if entry.InEtcd && etcd != nil {
-		version = etcd.Until(o.GVR, o.Namespace, o.Name, until).WithVersion(entry.Version(before)).Or(version)
-	}
+	version := env.History().VersionOf(entry, shown, isCurrent || entry.Type == history.Deletion)
 	if version == nil {
 		return views.Toast("etcd cannot be read now", true)
 	}
 
-	from := fmt.Sprintf("%s at revision %d", version.Origin().Name, until-1)
-	if until == 0 {
+	from := fmt.Sprintf("%s at revision %d", version.Origin().Name, version.Revision-1)
+	if version.Revision == 0 {
 		from = version.Origin().Name + " at " + figure.Clock(entry.Since())
 	}
 	if isCurrent && entry.Type != history.Deletion {

@@ -41,7 +41,6 @@ type Chooser struct {
 	hub       *watchers.Hub
 	group     *run.Group
 	files     FileOptions
-	witness   *Witness
 	collector *collect.Collector // nil unless EnableCollection was called
 	etcd      *Origin            // nil without one
 	dataDir   dataDirSource
@@ -74,8 +73,8 @@ func (c *Choice) Name() string {
 }
 
 // NewChooser returns a chooser that leaves the hub with its API server. It closes what it opens when the group ends.
-func NewChooser(g *run.Group, c *cluster.Cluster, h *watchers.Hub, w *Witness, o FileOptions) *Chooser {
-	ch := &Chooser{cluster: c, hub: h, group: g, files: o, witness: w, began: time.Now()}
+func NewChooser(g *run.Group, c *cluster.Cluster, h *watchers.Hub, o FileOptions) *Chooser {
+	ch := &Chooser{cluster: c, hub: h, group: g, files: o, began: time.Now()}
 	ch.files.Doing = ch.reportWAL
 	ch.api = watchers.NewAPIHistory(h)
 	if e := c.Etcd(); e != nil {
@@ -147,9 +146,9 @@ func (ch *Chooser) Choose(source string) error {
 
 // OpenSaved opens a file, or an earlier revision of a file, of [Etcd] or of the context's history, until owner ends.
 // The result always has that state as its choice: do not call its Choose or Bridge.
-func (ch *Chooser) OpenSaved(ctx context.Context, owner *run.Group, source string, revision int64) (*Chooser, error) {
+func (ch *Chooser) OpenSaved(ctx context.Context, owner *run.Group, source string, revision int64, find Finder) (*Chooser, error) {
 	if source == earlier {
-		return ch.Travel(ctx, owner, moment.Target{Revision: revision})
+		return ch.Travel(ctx, owner, moment.Target{Revision: revision}, find)
 	}
 
 	origin, held, err := ch.openStore(ctx, owner, source)
@@ -163,10 +162,12 @@ func (ch *Chooser) OpenSaved(ctx context.Context, owner *run.Group, source strin
 	return ch.showing(origin, held), nil
 }
 
+// Present returns the chooser of the context from which a saved state was opened, or else ch itself.
+func (ch *Chooser) Present() *Chooser { return cmp.Or(ch.present, ch) }
+
 // showing returns the chooser of a saved state. held is its file, or nil.
 func (ch *Chooser) showing(origin *Origin, held *heldFile) *Chooser {
-	present := cmp.Or(ch.present, ch)
-	saved := &Chooser{present: present, held: held, cluster: ch.cluster, hub: ch.hub, files: ch.files, witness: ch.witness, etcd: ch.etcd}
+	saved := &Chooser{present: ch.Present(), held: held, cluster: ch.cluster, hub: ch.hub, files: ch.files, etcd: ch.etcd}
 	saved.cur.Store(&Choice{From: origin})
 	return saved
 }

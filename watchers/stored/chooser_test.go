@@ -42,7 +42,7 @@ func TestAuto(t *testing.T) {
 				h, err := watchers.NewHub(g, cl.Kube().Config(), watchers.Options{Client: cl.Kube().ClientFor})
 				must(t, err)
 				defer h.Close()
-				ch := NewChooser(g, cl, h, NewWitness(), FileOptions{})
+				ch := NewChooser(g, cl, h, FileOptions{})
 				must(t, ch.Choose(Auto))
 				after := func(hangs bool) Choice {
 					api.Mu.Lock()
@@ -51,8 +51,8 @@ func TestAuto(t *testing.T) {
 					run.Sleep(t.Context(), time.Minute, nil)
 					return *ch.Choice()
 				}
-				if _, reach, _ := ch.Deleted(t.Context(), ""); !strings.Contains(reach.Why, c.history) {
-					t.Errorf("deletions: %+v", reach)
+				if history, _ := ch.History(t.Context()); !strings.Contains(history.Why, c.history) {
+					t.Errorf("history: %+v", history)
 				}
 				if c.etcdDown {
 					etcd.Members[0].Server.Stop()

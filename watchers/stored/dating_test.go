@@ -35,7 +35,7 @@ func newCalendar() *calendar {
 	}
 }
 
-// travelIn does what findPast does with a calendar.
+// travelIn does what Moment.Resolved and StateInEtcd do with a calendar.
 func travelIn(t *testing.T, c *calendar, shown *Origin, to moment.Target) (*Origin, error) {
 	t.Helper()
 

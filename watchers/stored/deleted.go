@@ -1,13 +1,10 @@
 package stored
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"strconv"
-	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -16,7 +13,6 @@ import (
 	"fathom/internal/manifests"
 	"fathom/watchers"
 	"fathom/watchers/etcd/codec"
-	"fathom/watchers/kinds"
 )
 
 // Deleted is the deletion of an object.
@@ -37,6 +33,20 @@ type Deleted struct {
 func (d *Deleted) Or(other *Deleted) *Deleted {
 	d.otherwise = other
 	return d
+}
+
+// Combined returns a copy that also knows the way to another report of the same deletion.
+func (d *Deleted) Combined(other *Deleted) *Deleted {
+	both := *d
+
+	switch {
+	case other.in != nil:
+		both.otherwise = cmp.Or(d.otherwise, other)
+	case other.last != nil: // it is from an open list, and so is not masked
+		both.last = other.last
+	}
+
+	return &both
 }
 
 // IsMasked reports whether values of the object may have been replaced by masks.
@@ -106,55 +116,13 @@ func (d *Deleted) Before(ctx context.Context) (o *unstructured.Unstructured, the
 	return o, nil, err
 }
 
-// Deleted returns the deletions in some namespaces that a history still has, and those that fathom has seen.
-// If there is an etcd but it cannot be read, that is a gap in the context's [coverage.Ledger].
-func (ch *Chooser) Deleted(ctx context.Context, selection string) (all []*Deleted, reach Reach, err error) {
-	history, err := ch.History(ctx)
-	if err != nil {
-		return nil, reach, err
-	}
-
-	from := ch.Choice().From
-	saved := from != nil && !from.Saved.IsZero()
-
-	switch {
-	case saved && history.Origin == nil && len(ch.Kept()) == 0:
-		return from.deleted(ctx, selection)
-	case saved && history.Origin != nil:
-		if all, reach, err = history.deleted(ctx, selection, from.Revision); err != nil {
-			return nil, reach, err
-		}
-	case history.Origin == nil:
-		reach = Reach{Why: history.Why, Notes: history.Notes}
-	default:
-		if all, reach, err = history.deleted(ctx, selection, 0); err != nil {
-			all = nil
-			reach = Reach{Why: "etcd cannot be read (" + err.Error() + ")"}
-			recordUnreadHistory(ctx, err)
-		}
-	}
-
-	all = ch.addKeptDeletions(ctx, all, selection, &reach)
-	if !saved {
-		all, reach.Watching = ch.witness.add(all, selection)
-	}
-	return all, reach, nil
-}
-
-// deleted returns the deletions up to a revision, or for 0 all.
-func (h *History) deleted(ctx context.Context, selection string, until int64) ([]*Deleted, Reach, error) {
-	then := *h.Origin
+// Deletions returns those in some namespaces up to a revision, or for 0 all. The span says since when they are known: it
+// begins with 0 if the origin was never compacted.
+func (o *Origin) Deletions(ctx context.Context, selection string, until int64) ([]*Deleted, Span, error) {
+	then := *o
 	then.Revision = until
 
-	all, reach, err := then.deleted(ctx, selection)
-	reach.Notes = h.Notes
-
-	if first := h.Spans[0]; len(h.Spans) > 1 && reach.Compacted == first.From {
-		reach.History += " and its WAL"
-		reach.Since = first.Since
-	}
-
-	return all, reach, err
+	return then.deleted(ctx, selection)
 }
 
 // Until returns the version of an object that the origin had before a revision, as if that had deleted it.
@@ -162,7 +130,8 @@ func (o *Origin) Until(of schema.GroupVersionResource, namespace, name string, r
 	return &Deleted{Of: of, Namespace: namespace, Name: name, Revision: revision, in: o}
 }
 
-func isEndpoints(r schema.GroupResource) bool {
+// IsEndpoints reports whether a resource lists the addresses of Services.
+func IsEndpoints(r schema.GroupResource) bool {
 	return r.String() == "endpoints" || r.String() == "endpointslices.discovery.k8s.io"
 }
 
@@ -173,7 +142,7 @@ func (d *Deleted) wasDerived(ctx context.Context) bool {
 }
 
 // deleted returns the deletions in the history of an origin, and since when it knows them. That is zero if it does not say.
-func (o *Origin) deleted(ctx context.Context, selection string) (all []*Deleted, reach Reach, err error) {
+func (o *Origin) deleted(ctx context.Context, selection string) (all []*Deleted, reach Span, err error) {
 	prefix, err := o.store.prefix(ctx)
 	if err != nil {
 		return nil, reach, err
@@ -202,11 +171,11 @@ func (o *Origin) deleted(ctx context.Context, selection string) (all []*Deleted,
 		if r := of[gr]; r != nil {
 			d.Of = r.GVR()
 		}
-		if !isEndpoints(gr) || !d.wasDerived(ctx) {
+		if !IsEndpoints(gr) || !d.wasDerived(ctx) {
 			all = append(all, d)
 		}
 	}
-	if reach = (Reach{History: o.Name, Compacted: since}); since > 0 {
+	if reach = (Span{Name: o.Name, From: since}); since > 0 {
 		reach.Since = o.Written(ctx, since)
 	}
 	if n := len(all); n > 0 {
@@ -228,77 +197,4 @@ func (o *Origin) date(ctx context.Context, all []*Deleted, first, last time.Time
 	middle := o.Written(ctx, all[half].Revision)
 	o.date(ctx, all[:half+1], first, middle)
 	o.date(ctx, all[half:], middle, last)
-}
-
-// Reach says how far back deletions are known.
-type Reach struct {
-	History   string      // the origin whose history was read; empty if none was
-	Why       string      // why none was; untrusted text
-	Notes     []string    // as in [History]
-	Compacted int64       // the revision after which it has everything; 0 if it was never compacted
-	Since     time.Time   // when that was; may be zero
-	Watching  time.Time   // since when deletions in open lists are known; zero if they do not count
-	Kept      []KeptReach // the one that reaches furthest first
-}
-
-// Limits of a [Witness].
-const (
-	mostSeen      = 5000
-	mostSeenBytes = 8 << 20
-)
-
-// Witness remembers the deletions that a hub reports. It keeps them in memory only.
-type Witness struct {
-	mu    sync.Mutex
-	since time.Time
-	// What a controller makes again is apart, so that a rollout does not push out what matters.
-	own, controlled []*Deleted
-	bytes           int
-}
-
-// NewWitness returns a witness that has seen nothing yet.
-func NewWitness() *Witness { return &Witness{since: time.Now()} }
-
-// Saw is for [watchers.Options.Deleted].
-func (w *Witness) Saw(x watchers.Deletion) {
-	m := kinds.MetaOf(x.Row)
-	if gr := x.Key.GVR.GroupResource(); m == nil || manifests.Fleeting(gr.String()) || isEndpoints(gr) {
-		return
-	}
-	d := &Deleted{Of: x.Key.GVR, Namespace: m.Namespace, Name: m.Name, At: time.Now(), Observed: true}
-	d.Revision, _ = strconv.ParseInt(m.ResourceVersion, 10, 64) // an API server reports the revision of the deletion
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if kinds.OwnerOf(x.Row).Name != "" {
-		w.controlled = append(w.controlled[max(0, len(w.controlled)-mostSeen/5):], d)
-		return
-	}
-	if x.Key.GVR.Resource != "secrets" {
-		d.last = bytes.Clone(x.Object)
-	}
-	for w.own, w.bytes = append(w.own, d), w.bytes+len(d.last); len(w.own) > mostSeen || w.bytes > mostSeenBytes; w.own = w.own[1:] {
-		w.since, w.bytes, w.own[0] = w.own[0].At, w.bytes-len(w.own[0].last), nil
-	}
-}
-
-// add adds what was seen in some namespaces to the deletions from a history.
-func (w *Witness) add(all []*Deleted, selection string) ([]*Deleted, time.Time) {
-	known := map[string]*Deleted{}
-	for _, d := range all {
-		known[d.ID()] = d
-	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for _, seen := range slices.Concat(w.own, w.controlled) {
-		switch d := known[seen.ID()]; {
-		case d != nil && seen.last == nil:
-			d.At, d.Observed = seen.At, true
-		case d != nil:
-			d.At, d.Observed, d.last = seen.At, true, seen.last
-		case watchers.Selects(selection, cmp.Or(seen.Namespace, map[string]string{"namespaces": seen.Name}[seen.Of.Resource])):
-			d = new(*seen)
-			all, known[d.ID()] = append(all, d), d
-		}
-	}
-	return all, w.since
 }

@@ -65,8 +65,7 @@ func (ch *Chooser) History(ctx context.Context) (*History, error) {
 	case fromFiles != nil:
 		return fromFiles, nil
 	case err != nil:
-		history = &History{Why: "etcd cannot be read (" + err.Error() + ")"}
-		recordUnreadHistory(ctx, err)
+		history = &History{Why: RecordUnreadHistory(ctx, err)}
 	}
 
 	if filesErr != nil {
@@ -110,13 +109,15 @@ func (ch *Chooser) runningHistory(ctx context.Context) (*History, error) {
 	return &History{Why: "this etcd may belong to another cluster"}, nil
 }
 
-func recordUnreadHistory(ctx context.Context, err error) {
+// RecordUnreadHistory notes a gap in the context's [coverage.Ledger], and returns the text for [History.Why].
+func RecordUnreadHistory(ctx context.Context, err error) (why string) {
 	gap := coverage.Gap{Resource: "etcd history", Level: coverage.LevelOf(err), Why: err.Error()}
 	if _, denied := errors.AsType[deniedError](err); denied {
 		gap.Level = coverage.Forbidden
 	}
 
 	coverage.Record(ctx, gap)
+	return "etcd cannot be read (" + err.Error() + ")"
 }
 
 // LoadedHistory returns the last result of [Chooser.History] if that had an origin, and otherwise nil. It does no I/O.

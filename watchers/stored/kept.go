@@ -1,11 +1,9 @@
 package stored
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -49,13 +47,20 @@ func (ch *Chooser) showsForeignEtcd() bool {
 
 // Kept returns the stores in which fathom has collected the history of what the chooser shows, the most detailed first.
 func (ch *Chooser) Kept() []*versions.Store {
-	switch {
-	case ch == nil:
+	if ch == nil {
 		return nil
-	case ch.held == nil:
-		return cmp.Or(ch.present, ch).Collector().Stores()
-	case ch.held.origin.IsKept():
-		return []*versions.Store{ch.held.origin.can.kept.from}
+	}
+
+	return ch.KeptFor(ch.shownFile())
+}
+
+// KeptFor is [Chooser.Kept] for a file or, if that is nil, for the context.
+func (ch *Chooser) KeptFor(file *Origin) []*versions.Store {
+	switch {
+	case file == nil:
+		return ch.Present().Collector().Stores()
+	case file.IsKept():
+		return []*versions.Store{file.can.kept.from}
 	default:
 		return nil
 	}
@@ -76,8 +81,8 @@ func (d *Deleted) WithVersion(value []byte) *Deleted {
 	return d
 }
 
-// isIn reports whether an object belongs to a selection of namespaces. A Namespace belongs to itself.
-func isIn(selection, resource, namespace, name string) bool {
+// IsIn reports whether an object belongs to a selection of namespaces. A Namespace belongs to itself.
+func IsIn(selection, resource, namespace, name string) bool {
 	if resource == "namespaces" && watchers.Selects(selection, name) {
 		return true
 	}
@@ -93,7 +98,7 @@ func (ch *Chooser) importHistory(ctx context.Context, selection string, add func
 	for {
 		history, err := ch.History(coverage.Untracked(ctx))
 		if err == nil && history.Origin != nil && !ch.showsForeignEtcd() {
-			err = history.eachChange(ctx, selection, query, func(change versions.Write) error {
+			err = history.EachChange(ctx, selection, query, func(change versions.Write) error {
 				query.After = change.Revision - 1
 				add(change)
 				return nil
@@ -109,11 +114,11 @@ func (ch *Chooser) importHistory(ctx context.Context, selection string, add func
 	}
 }
 
-// eachChange is [History.Changes] for the changes in some namespaces that are more than status updates.
-func (h *History) eachChange(ctx context.Context, selection string, query ChangeQuery, do func(versions.Write) error) error {
+// EachChange is [History.Changes] for the changes in some namespaces that are more than status updates.
+func (h *History) EachChange(ctx context.Context, selection string, query ChangeQuery, do func(versions.Write) error) error {
 	query.Select = func(id codec.ObjectID) bool {
 		resource := schema.GroupResource{Group: id.Group, Resource: id.Resource}.String()
-		return !versions.IsNoise(resource) && isIn(selection, resource, id.Namespace, id.Name)
+		return !versions.IsNoise(resource) && IsIn(selection, resource, id.Namespace, id.Name)
 	}
 
 	return h.Changes(ctx, query, func(c versions.Write) error {
@@ -132,73 +137,8 @@ func (h *History) eachChange(ctx context.Context, selection string, query Change
 	})
 }
 
-// mostKeptDeletions bounds the memory of a list of deletions, for routine objects and for the others.
-const mostKeptDeletions = 5000
-
-// addKeptDeletions adds what the kept stores have to the deletions from etcd's history.
-func (ch *Chooser) addKeptDeletions(ctx context.Context, all []*Deleted, selection string, reach *Reach) []*Deleted {
-	known := map[string]*Deleted{}
-	for _, d := range all {
-		known[d.ID()] = d
-	}
-
-	ch.Collector().AwaitRecording(ctx)
-
-	shown := ch.Choice().From
-	isPast := shown != nil && shown.Revision != 0
-
-	for _, store := range ch.Kept() {
-		kept := KeptReach{Name: store.Name, Since: store.Reach().Since}
-		counts := map[bool]int{}
-		cutOff := map[bool]time.Time{}
-
-		take := func(c versions.Write) {
-			isLater := isPast && (c.Revision > shown.Revision || c.Revision == 0 && c.At.After(shown.Saved))
-			if !c.Deleted || isLater || !isIn(selection, c.Resource.FullName(), c.Namespace, c.Name) {
-				return
-			}
-			if counts[c.Routine]++; counts[c.Routine] == mostKeptDeletions {
-				cutOff[c.Routine] = c.At
-			}
-
-			d := ch.KeptVersion(store, c.Resource.GVR(), c.Namespace, c.Name, c.Revision, c.At).WithVersion(bytes.Clone(c.Before))
-			d.Kind, d.At = c.Resource.Kind, c.At
-			d.Observed = !c.Imported && c.Since.IsZero()
-
-			switch other := known[d.ID()]; {
-			case other == nil:
-				all, known[d.ID()] = append(all, d), d
-			case other.otherwise == nil:
-				if other.Or(d); d.Observed {
-					other.At, other.Observed = d.At, true
-				}
-			}
-		}
-
-		store.Changes(ctx, &versions.Cursor{}, versions.Visitor{
-			Change: take,
-			Gap:    func(versions.Gap) { kept.HasGaps = true },
-			Since:  func(routine bool) time.Time { return cutOff[routine] },
-		})
-
-		if status := ch.Collector().Status(); status != nil && !store.IsRecording() {
-			kept.Since = later(kept.Since, status.AddedAt(selection))
-		}
-		if kept.Since = later(kept.Since, cutOff[false]); !kept.Since.IsZero() {
-			reach.Kept = append(reach.Kept, kept)
-		}
-	}
-
-	if gaps := ch.uncollected(selection); len(gaps) > 0 && reach.History == "" {
-		reach.Notes = append(slices.Clip(reach.Notes), "Incomplete: "+coverage.Describe(gaps)+".")
-	}
-
-	slices.SortFunc(reach.Kept, func(a, b KeptReach) int { return a.Since.Compare(b.Since) })
-	return all
-}
-
-// uncollected returns the kinds whose changes in some namespaces are not kept.
-func (ch *Chooser) uncollected(selection string) (gaps []coverage.Gap) {
+// Uncollected returns the kinds whose changes in some namespaces are not kept.
+func (ch *Chooser) Uncollected(selection string) (gaps []coverage.Gap) {
 	if shown := ch.Choice().From; shown.IsKept() {
 		for _, r := range shown.can.kept.state.Resources() {
 			if err := shown.Lacks(r.GVR().GroupResource(), watchers.OneOf(selection)); err != nil && (r.Namespaced || selection == "") {
@@ -217,11 +157,4 @@ func (ch *Chooser) uncollected(selection string) (gaps []coverage.Gap) {
 	}
 
 	return gaps
-}
-
-// KeptReach says how far back one of [Chooser.Kept] has deletions.
-type KeptReach struct {
-	Name    string // untrusted text
-	Since   time.Time
-	HasGaps bool
 }

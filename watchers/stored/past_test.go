@@ -29,7 +29,9 @@ func TestAnObjectExistsAtItsCreationTimestamp(t *testing.T) {
 	m.configMap("a", "1", noon)
 	m.put(systemLease("kube-scheduler", noon.Add(3*time.Second)))
 
-	past, err := (&Chooser{}).findPast(t.Context(), opens(t, written(t, m.snapshot()), FileOptions{}), nil, moment.Target{Time: noon})
+	at, err := Moment{Target: moment.Target{Time: noon}, File: opens(t, written(t, m.snapshot()), FileOptions{})}.Resolved()
+	must(t, err)
+	past, err := (&Chooser{}).StateInEtcd(t.Context(), at)
 	must(t, err)
 
 	if got := modes(t, past); !slices.Equal(got, []string{"a=1@5"}) {

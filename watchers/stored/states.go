@@ -133,9 +133,9 @@ type State struct {
 const Now = "now"
 
 // State returns what a word names: [Now], [API], [Etcd], a file, a context, a revision, a time, FILE@REVISION or FILE@TIME.
-func (ch *Chooser) State(ctx context.Context, word string) (State, error) {
+func (ch *Chooser) State(ctx context.Context, word string, find Finder) (State, error) {
 	if ch.present != nil {
-		return ch.present.State(ctx, word)
+		return ch.present.State(ctx, word, find)
 	}
 
 	here := ch.cluster.Identity().Context
@@ -162,9 +162,9 @@ func (ch *Chooser) State(ctx context.Context, word string) (State, error) {
 	o, err := ch.etcd, error(nil)
 	switch {
 	case source == earlier, source == Etcd && revision != 0 && o == nil && ch.api != nil:
-		return ch.pastState(ctx, nil, moment.Target{Revision: revision})
+		return find.pastState(ctx, nil, moment.Target{Revision: revision})
 	case source != Etcd && !fileExists(source):
-		return ch.stateAtTime(ctx, word)
+		return ch.stateAtTime(ctx, word, find)
 	case source != Etcd:
 		o, err = ch.file(ctx, source)
 	case o == nil:
@@ -174,7 +174,7 @@ func (ch *Chooser) State(ctx context.Context, word string) (State, error) {
 		o, err = o.findRevision(ctx, revision)
 	}
 	if err != nil && source == Etcd && len(ch.Kept()) > 0 {
-		return ch.pastState(ctx, nil, moment.Target{Revision: revision})
+		return find.pastState(ctx, nil, moment.Target{Revision: revision})
 	}
 	if err != nil {
 		return State{}, err
@@ -183,9 +183,9 @@ func (ch *Chooser) State(ctx context.Context, word string) (State, error) {
 }
 
 // stateAtTime returns the state for TIME or FILE@TIME.
-func (ch *Chooser) stateAtTime(ctx context.Context, word string) (State, error) {
+func (ch *Chooser) stateAtTime(ctx context.Context, word string, find Finder) (State, error) {
 	if moment.IsTime(word) {
-		return ch.pastState(ctx, nil, moment.Target{Text: word})
+		return find.pastState(ctx, nil, moment.Target{Text: word})
 	}
 
 	i := strings.LastIndexByte(word, '@')
@@ -197,7 +197,7 @@ func (ch *Chooser) stateAtTime(ctx context.Context, word string) (State, error) 
 	if err != nil {
 		return State{}, err
 	}
-	return ch.pastState(ctx, file, moment.Target{Text: word[i+1:]})
+	return find.pastState(ctx, file, moment.Target{Text: word[i+1:]})
 }
 
 // SplitRevision parses SOURCE@REVISION and at:REVISION. A number alone is a revision of etcd. Anything else is a source

@@ -63,23 +63,13 @@ func (ch *Chooser) ShowsFile() bool { return ch != nil && ch.held != nil }
 
 // Travel opens another moment of the same history until owner ends: the file's if ch shows one, and otherwise the
 // context's. It may read the WAL. A step beyond the end of a file leads to the file; beyond now, to [ErrPresent].
-func (ch *Chooser) Travel(ctx context.Context, owner *run.Group, to moment.Target) (*Chooser, error) {
+func (ch *Chooser) Travel(ctx context.Context, owner *run.Group, to moment.Target, find Finder) (*Chooser, error) {
 	if err := ch.held.holdFor(owner); err != nil {
 		return nil, err
 	}
 
-	var file *Origin
-	if ch.held != nil {
-		file = ch.held.origin
-	}
-
-	var origin *Origin
-	var err error
-	if to.Change != 0 {
-		origin, err = ch.travelToChange(ctx, file, to)
-	} else {
-		origin, err = cmp.Or(ch.present, ch).findPast(ctx, file, ch.Choice().From, to)
-	}
+	file := ch.shownFile()
+	origin, err := find(ctx, Moment{Target: to, File: file, Shown: ch.Choice().From})
 	if errors.Is(err, ErrPresent) && file != nil {
 		return ch.showing(file, ch.held), nil
 	}
@@ -90,33 +80,27 @@ func (ch *Chooser) Travel(ctx context.Context, owner *run.Group, to moment.Targe
 	return ch.showing(origin, ch.held), nil
 }
 
-// findPast returns a state from the history of a file or, if that is nil, of the context. Steps count from shown,
-// which may be nil.
-func (ch *Chooser) findPast(ctx context.Context, file, shown *Origin, to moment.Target) (*Origin, error) {
-	end := time.Now()
-	if file != nil {
-		end = file.Saved
+func (ch *Chooser) shownFile() *Origin {
+	if ch.held == nil {
+		return nil
 	}
 
-	to, err := to.Resolve(end)
+	return ch.held.origin
+}
+
+// StateInEtcd returns the state at a resolved moment from etcd, its files or, failing these, the API server.
+func (ch *Chooser) StateInEtcd(ctx context.Context, at Moment) (*Origin, error) {
+	history, err := ch.openHistory(ctx, at.File, at.Target)
 	if err != nil {
 		return nil, err
 	}
-	if to.Step != 0 {
-		if to.Time, err = stepFrom(shown, to.Step, end); err != nil {
-			return nil, err
-		}
-	}
-	if to.Revision == 0 && to.Time.After(end) {
-		return nil, refuseFuture(to.Time, file)
+
+	past, err := history.Origin.openTarget(ctx, history.Spans, cmp.Or(history.Ends, at.end), at.Shown, at.Target)
+	if stores := ch.KeptFor(at.File); err == nil && len(stores) > 0 && !stores[0].IsRecording() {
+		past.standby = &keptStore{from: stores[0], near: at.end, connected: true}
 	}
 
-	// Kubernetes cuts its times to whole seconds, so the state at such a time must have the changes of that second.
-	if to.Step == 0 && !to.Time.IsZero() && to.Time.Nanosecond() == 0 {
-		to.Time = to.Time.Add(min(time.Second-time.Microsecond, end.Sub(to.Time)))
-	}
-
-	return ch.findInAny(ctx, file, shown, to, end)
+	return past, err
 }
 
 // openTarget returns the state for a resolved target, from the origin of a history with these spans and this end.
@@ -307,8 +291,8 @@ func (c *calendar) addEarliest(ctx context.Context, compacted error) error {
 }
 
 // pastState returns the state for an argument of :diff that names a time, or a revision in a history.
-func (ch *Chooser) pastState(ctx context.Context, file *Origin, to moment.Target) (State, error) {
-	past, err := ch.findPast(ctx, file, nil, to)
+func (find Finder) pastState(ctx context.Context, file *Origin, to moment.Target) (State, error) {
+	past, err := find(ctx, Moment{Target: to, File: file})
 	if err != nil {
 		return State{}, err
 	}

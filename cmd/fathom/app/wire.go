@@ -169,8 +169,9 @@ func (s Source) isSaved() bool { return stored.IsSaved(s.Name, s.Revision) }
 
 // wireObjects gives an environment its hub, unless there is nothing to take objects from.
 func wireObjects(env *views.Env, from Source) (err error) {
-	c, witness := env.Cluster, stored.NewWitness()
-	opt := watchers.Options{MinPublish: Tick(os.Getenv), FallbackNamespaces: watchers.Named(c.Identity().Namespace), Deleted: witness.Saw}
+	c := env.Cluster
+	opt := watchers.Options{MinPublish: Tick(os.Getenv), FallbackNamespaces: watchers.Named(c.Identity().Namespace)}
+	opt.Deleted = env.OpenLists.Observe()
 	opt.Thrift = &env.Thrift
 	opt.DeferHeartbeat = from.isSaved() || from.At != ""
 	if from.Quiet && from.Name != stored.Auto {
@@ -185,7 +186,7 @@ func wireObjects(env *views.Env, from Source) (err error) {
 	if env.Hub, err = watchers.NewHub(env.Group, config, opt); err != nil {
 		return err
 	}
-	env.Rollout, env.Source = kubeviews.RolloutOf(env.Hub), stored.NewChooser(env.Group, c, env.Hub, witness, from.Files)
+	env.Rollout, env.Source = kubeviews.RolloutOf(env.Hub), stored.NewChooser(env.Group, c, env.Hub, from.Files)
 	if from.Lasting {
 		env.Source.EnableCollection()
 	}

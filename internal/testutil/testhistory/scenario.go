@@ -146,7 +146,7 @@ func (in *incident) proveRunning(t *testing.T) {
 
 	chooserOf := func(dataDir string) *stored.Chooser {
 		hub := watchers.NewHubOf(group, nil, watchers.Options{})
-		chooser := stored.NewChooser(group, c, hub, stored.NewWitness(), stored.FileOptions{DataDir: dataDir})
+		chooser := stored.NewChooser(group, c, hub, stored.FileOptions{DataDir: dataDir})
 		must(t, chooser.Choose(stored.Etcd))
 		return chooser
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -12,7 +11,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"fathom/internal/figure"
+	"fathom/analysis/history"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/pane"
@@ -44,33 +43,18 @@ func DeletedView() views.View {
 type deleted struct {
 	*beside[*stored.Deleted]
 	users *kube.Authors
-	reach atomic.Pointer[stored.Reach]
+	found atomic.Pointer[history.Deletions]
 
 	foldable atomic.Int64 // how many deletions are routine
 	unfolded bool
 
 	reading atomic.Bool
-	seen    collectionProgress // at the last read
-}
-
-// collectionProgress changes when the list should be read again.
-type collectionProgress struct {
-	deletions int64
-	starting  bool
-}
-
-func (p *deleted) progress() (now collectionProgress) {
-	collector := p.Env.Source.Collector()
-	if status := collector.Status(); status != nil {
-		now = collectionProgress{deletions: collector.Stores()[0].Deletions(), starting: status.Starting}
-	}
-
-	return now
+	seen    history.Collection // at the last read
 }
 
 // Follow implements Follower. It reads the list again after a deletion was collected, at most every two seconds.
 func (p *deleted) Follow() tea.Cmd {
-	now := p.progress()
+	now := p.Env.History().Collection()
 	if now == p.seen || p.reading.Load() || p.ReadAt().IsZero() || p.Env.Now().Sub(p.ReadAt()) < 2*time.Second {
 		return p.beside.Follow()
 	}
@@ -100,14 +84,16 @@ func newDeleted(env *views.Env, r pane.Ref) (_ pane.Pane, err error) {
 			p.reading.Store(true)
 			defer p.reading.Store(false)
 
-			all, reach, err := env.Source.Deleted(ctx, r.Namespace)
-			p.reach.Store(&reach)
+			found, err := env.History().Deletions(ctx, r.Namespace)
+			p.found.Store(found)
+
+			all := found.All
 			named(ctx, env, all)
 			p.foldable.Store(countRoutine(all))
 			return feed.AsRows(all), all, err
 		},
 		Empty: func(st feed.State) string {
-			if st.Phase != feed.Live || p.reach.Load() == nil {
+			if st.Phase != feed.Live || p.found.Load() == nil {
 				return st.Why
 			}
 			if p.foldNote() != "" {
@@ -119,7 +105,7 @@ func newDeleted(env *views.Env, r pane.Ref) (_ pane.Pane, err error) {
 	p.applyFold()
 	p.SeparateDays(dateOfDeletion)
 	env.CollectHistory(r.Namespace)
-	p.seen = p.progress()
+	p.seen = env.History().Collection()
 	p.Table.ShowNewRows()
 
 	return p, err
@@ -159,37 +145,12 @@ func named(ctx context.Context, env *views.Env, all []*stored.Deleted) {
 
 // since says how far back the list knows, and what limits that.
 func (p *deleted) since() string {
-	r := p.reach.Load()
+	r := p.found.Load()
 	if r == nil {
 		return ""
 	}
 
-	return strings.Join(append([]string{p.describeReach(r)}, r.Notes...), " ")
-}
-
-func (p *deleted) describeReach(r *stored.Reach) string {
-	when := func(t time.Time) string {
-		return fmt.Sprintf("%s (%s ago)", t.Local().Format(time.TimeOnly), figure.Age(max(0, p.Env.AsOf().Sub(t))))
-	}
-	switch {
-	case len(r.Kept) > 0 && (r.History == "" || r.Kept[0].Since.Before(r.Since)):
-		text := fmt.Sprintf("Deletions in %s go back to %s", r.Kept[0].Name, figure.Clock(r.Kept[0].Since))
-		if r.Kept[0].HasGaps {
-			text += ", with the gaps that :timeline shows"
-		}
-		return text + "."
-	case r.History == "" && p.Env.Source.Collector().Status() != nil:
-		return fmt.Sprintf("Deletions are collected from now on. Earlier ones are listed only if an open view showed them, because %s.", r.Why)
-	case r.History == "":
-		return fmt.Sprintf("This list shows only deletions observed in open views since %s, because %s.", when(r.Watching), r.Why)
-	case r.Compacted <= 1:
-		return "History in " + r.History + " goes back to cluster creation."
-	case r.Since.IsZero():
-		return fmt.Sprintf("History in %s goes back to revision %d.", r.History, r.Compacted)
-	case !r.Watching.IsZero() && r.Watching.Before(r.Since):
-		return fmt.Sprintf("History in %s goes back to %s. Earlier deletions are listed only if fathom observed them (watching since %s).", r.History, when(r.Since), when(r.Watching))
-	}
-	return fmt.Sprintf("History in %s goes back to %s.", r.History, when(r.Since))
+	return r.DescribeReach(p.Env.AsOf(), p.Env.History().Collection())
 }
 
 // Doubt is for print.

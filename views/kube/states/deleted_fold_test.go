@@ -13,15 +13,15 @@ import (
 )
 
 func TestDeletedPodsAreFolded(t *testing.T) {
-	witness := stored.NewWitness()
+	env := testenv.OfObjects(t, true, nil)
+	saw := env.OpenLists.Observe()
 	for name, resource := range map[string]string{"web-1": "pods", "web-2": "pods", "settings": "configmaps"} {
-		witness.Saw(watchers.Deletion{
+		saw(watchers.Deletion{
 			Key: watchers.Key{GVR: watchers.GVR("", "v1", resource)},
 			Row: &watchers.TableRow{Meta: kinds.Meta{Namespace: "shop", Name: name}},
 		})
 	}
-	env := testenv.OfObjects(t, true, nil)
-	env.Source = stored.NewChooser(env.Group, env.Cluster, env.Hub, witness, stored.FileOptions{})
+	env.Source = stored.NewChooser(env.Group, env.Cluster, env.Hub, stored.FileOptions{})
 
 	p := testenv.Open(t, env, pane.Ref{View: "deleted", Namespace: "shop"}, newDeleted).(*deleted)
 	check := func(filter string, rows int, folded bool) {

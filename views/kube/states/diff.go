@@ -186,7 +186,7 @@ func (p *Diff) compare(ctx context.Context, r pane.Ref) {
 	}
 	for i, word := range []string{r.Object.Key, r.Object.OtherKey} {
 		if c.err == nil {
-			c.states[i], c.err = p.Env.Source.State(ctx, word)
+			c.states[i], c.err = p.Env.Source.State(ctx, word, p.Env.History().StateAt)
 		}
 	}
 	if c.err == nil {

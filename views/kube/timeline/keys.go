@@ -12,7 +12,6 @@ import (
 	"fathom/views"
 	"fathom/views/kube"
 	"fathom/views/list"
-	"fathom/watchers/stored"
 )
 
 // withVersions says that the timeline is loading if a better source may yet report the selected change.
@@ -33,13 +32,8 @@ func (p *timelinePane) Revert() tea.Cmd {
 
 // PutBack implements kube.Restorer.
 func (p *timelinePane) PutBack() tea.Cmd {
-	var etcd *stored.Origin
-	if p.shown.History != nil {
-		etcd = p.shown.History.Origin
-	}
-
 	return p.withVersions(func(entry *history.Change) tea.Cmd {
-		return kube.RestoreEntry(p.Env, entry, etcd, p.shown.IsLatest(entry) && p.Env.Hub.Saved().IsZero())
+		return kube.RestoreEntry(p.Env, entry, p.shown, p.shown.IsLatest(entry) && p.Env.Hub.Saved().IsZero())
 	})
 }
 

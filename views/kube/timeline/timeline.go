@@ -101,7 +101,7 @@ func newTimeline(env *views.Env, ref pane.Ref) (pane.Pane, error) {
 	}
 	p.diff.From = sideBySideWidth
 	p.query, p.subject = queryOf(ref, parsed)
-	p.tracker = history.NewTracker(sourcesOf(env), p.query)
+	p.tracker = history.NewTracker(env.History(), p.query)
 
 	p.Pane, err = list.New(env, ref, list.Spec{
 		One:     "change",
@@ -166,7 +166,7 @@ func (p *timelinePane) Start() tea.Cmd { return nil }
 // Refresh implements Refresher. It reads everything again, including what the object depends on.
 func (p *timelinePane) Refresh() tea.Cmd {
 	p.stopTracker()
-	p.tracker = history.NewTracker(sourcesOf(p.Env), p.query)
+	p.tracker = history.NewTracker(p.Env.History(), p.query)
 	p.collected = false
 	p.Open()
 

@@ -1,7 +1,6 @@
 package history
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,13 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"k8s.io/apimachinery/pkg/runtime/schema"
-
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/internal/run"
 	"fathom/watchers"
-	"fathom/watchers/etcd/codec"
 	"fathom/watchers/kinds"
 	"fathom/watchers/stored"
 	"fathom/watchers/versions"
@@ -52,39 +48,18 @@ func (t *Tracker) followHistory(ctx context.Context) {
 func (t *Tracker) readHistory(ctx context.Context) []coverage.Gap {
 	ctx, ledger := coverage.Track(ctx)
 
-	history, err := t.sources.History.History(ctx)
-	if err != nil {
-		return append(ledger.Gaps(), watchers.GapOf(historySource, err))
+	r := t.request()
+	r.follow = !t.isSaved()
+	r.caughtUp = func() {
+		t.update(func(f *findings) bool {
+			f.following = true
+			return false
+		})
+		t.setGaps(historySource, ledger.Gaps())
+		t.finish(ctx, readingHistory)
 	}
 
-	t.update(func(f *findings) bool {
-		f.history = history
-		return true
-	})
-	if history.Origin == nil {
-		return ledger.Gaps()
-	}
-
-	t.addElections(history.Elections)
-
-	query := stored.ChangeQuery{
-		After:  t.lastRevision,
-		Follow: !t.isSaved(),
-		Select: t.selects,
-		CaughtUp: func() {
-			t.update(func(f *findings) bool {
-				f.following = true
-				return false
-			})
-			t.setGaps(historySource, ledger.Gaps())
-			t.finish(ctx, readingHistory)
-		},
-	}
-
-	err = history.Changes(ctx, query, func(change versions.Write) error {
-		t.record(change)
-		return nil
-	})
+	err := t.etcd.changes(ctx, r)
 	if errors.Is(err, stored.ErrRewound) {
 		t.noteRewind()
 		return t.readHistory(ctx)
@@ -96,9 +71,24 @@ func (t *Tracker) readHistory(ctx context.Context) []coverage.Gap {
 	return ledger.Gaps()
 }
 
+// openEtcd shows the reach and the elections before the changes, which may take long.
+func (t *Tracker) openEtcd(ctx context.Context) (*stored.History, error) {
+	history, err := t.sources.Chooser.History(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	t.update(func(f *findings) bool {
+		f.history = history
+		return true
+	})
+	t.addElections(history.Elections)
+
+	return history, nil
+}
+
 func (t *Tracker) noteRewind() {
-	t.lastRevision = 0
-	t.recorder = newRecorder()
+	t.etcd = newEtcdSource(t.sources.Chooser, t.openEtcd)
 
 	t.update(func(f *findings) bool {
 		now := time.Now()
@@ -107,29 +97,6 @@ func (t *Tracker) noteRewind() {
 
 		return true
 	})
-}
-
-func (t *Tracker) selects(id codec.ObjectID) bool {
-	of := schema.GroupResource{Group: id.Group, Resource: id.Resource}
-	return !isNoise(of) && t.scope.mayHave(t.served.resourceOf(of.WithVersion("")), id.Namespace, id.Name)
-}
-
-func (t *Tracker) record(change versions.Write) {
-	// One revision may change several keys, so it is read again after an interruption.
-	t.lastRevision = change.Revision - 1
-
-	tooOld := !change.At.IsZero() && change.At.Add(time.Minute).Before(t.query.Since)
-	if tooOld {
-		return
-	}
-
-	resource := t.served.resourceOf(change.Resource.GVR())
-	resource.Kind = cmp.Or(change.Resource.Kind, resource.Kind) // its CRD may be newer than the timeline, or gone
-
-	for _, entry := range t.recorder.entriesOf(resource, change) {
-		entry.InEtcd = entry.Revision != 0
-		t.add(entry)
-	}
 }
 
 func electionEntry(term uint64, at time.Time, summary string) *Change {

@@ -1,9 +1,7 @@
 package history
 
 import (
-	"bytes"
 	"context"
-	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -30,14 +28,15 @@ type keptSummary struct {
 
 // followKept reads the stores in which fathom collects the cluster's history. That sends no request.
 func (t *Tracker) followKept(ctx context.Context) {
-	recorder := newRecorder()
-
 	for {
-		status := t.sources.History.Collector().Status() // first, so that the stores have all that it promises
-		stores := t.sources.History.Kept()
+		status := t.sources.Chooser.Collector().Status() // first, so that the stores have all that it promises
+		stores := t.sources.Chooser.Kept()
 
 		for _, store := range stores {
-			t.readKept(ctx, recorder, store)
+			if t.kept[store] == nil {
+				t.kept[store] = newKeptSource(t.sources.Chooser, store)
+			}
+			_ = t.kept[store].changes(ctx, t.request()) // what a store cannot read is a gap
 		}
 
 		summary := t.summariseKept(stores, status)
@@ -58,33 +57,9 @@ func (t *Tracker) followKept(ctx context.Context) {
 	}
 }
 
-func (t *Tracker) readKept(ctx context.Context, recorder *recorder, store *versions.Store) {
-	if t.cursors[store] == nil {
-		t.cursors[store] = &versions.Cursor{}
-	}
-
-	store.Changes(ctx, t.cursors[store], versions.Visitor{
-		Change: func(change versions.Write) {
-			if t.scope.mayHave(kinds.Discovered(change.Resource), change.Namespace, change.Name) {
-				t.add(recorder.keptEntries(store, change)...)
-			}
-		},
-		Gap: t.addGap,
-		Since: func(routine bool) time.Time {
-			t.mu.Lock()
-			defer t.mu.Unlock()
-
-			if routine {
-				return laterOf(t.query.Since, t.found.churn.floor)
-			}
-			return laterOf(t.query.Since, t.found.changes.floor)
-		},
-	})
-}
-
 func (t *Tracker) addGap(gap versions.Gap) {
 	isInPeriod := gap.Until.After(t.query.Since) && !t.isAfterShown(&Change{At: gap.Since})
-	if isInPeriod && (gap.Resource.Name == "" || t.scope.needs(gap.Stream)) {
+	if isInPeriod {
 		t.update(func(f *findings) bool {
 			f.outages.add(gap)
 			return true
@@ -101,7 +76,7 @@ func (s scope) needs(stream versions.Stream) bool {
 
 // isCollectedSince reports whether the collected history has every change of a resource in the scope since a time.
 func (t *Tracker) isCollectedSince(resource kinds.Resource, at time.Time) bool {
-	status := t.sources.History.Collector().Status()
+	status := t.sources.Chooser.Collector().Status()
 
 	return !slices.ContainsFunc(t.scope.namespacesOf(resource), func(selection string) bool {
 		since := status.CollectedSince(resource.GVR.GroupResource().String(), selection)
@@ -109,97 +84,15 @@ func (t *Tracker) isCollectedSince(resource kinds.Resource, at time.Time) bool {
 	})
 }
 
-// keptEntries is [recorder.entriesOf] for a change from a store. These may come in any order.
-func (r *recorder) keptEntries(store *versions.Store, kept versions.Write) []*Change {
-	resource := kinds.Discovered(kept.Resource)
-
-	r.latest = time.Time{}
-	entries := r.entriesOf(resource, kept)
-	if len(entries) == 0 && (kept.Masked || kept.Hidden == versions.HiddenChanged) && !kept.Routine {
-		entries = r.maskedEntries(resource, kept)
-	}
-
-	for _, entry := range entries {
-		if entry.Source != FromEtcd { // a fact from the object's status
-			continue
-		}
-
-		entry.Store, entry.Stored = store, kept.At
-		entry.Before, entry.After = bytes.Clone(entry.Before), bytes.Clone(entry.After)
-		noteHidden(entry, kept.Hidden)
-		if !kept.Imported {
-			markAsWatched(entry, kept)
-		}
-	}
-
-	return entries
-}
-
-func (r *recorder) maskedEntries(resource kinds.Resource, change versions.Write) []*Change {
-	after := decodeOrNil(change.After)
-	if after == nil || isRoutine(resource, after) {
-		return nil
-	}
-
-	entry := r.newEntry(change, objectOf(resource, after), Update, "masked value changed")
-	entry.Details = []string{"The recording has neither value."}
-	entry.Masked, entry.ofData = true, true
-
-	return []*Change{entry}
-}
-
-// noteHidden completes a row whose two versions have equal masks.
-func noteHidden(entry *Change, hidden versions.Hidden) {
-	entry.MaskedSame = hidden == versions.HiddenSame
-
-	if hidden == versions.HiddenChanged && entry.Before != nil && entry.After != nil {
-		entry.Summary += ", masked value changed"
-		entry.Masked, entry.ofData = true, true
-	}
-}
-
-func markAsWatched(entry *Change, kept versions.Write) {
-	entry.Source = FromWatch
-	if entry.Store.IsRecording() {
-		entry.Source = FromRecording
-	}
-	if kept.Revision == 0 {
-		entry.Key += fmt.Sprint(" ", entry.Source, " ", kept.At.UnixNano())
-	}
-
-	if kept.Since.IsZero() {
-		if entry.At.Sub(kept.At).Abs() > longestSkew { // a client has set the time in the object
-			entry.At = kept.At.Truncate(time.Second)
-		}
-		entry.Estimated = false
-
-		return
-	}
-
-	entry.summarised = true
-	entry.Details = append(entry.Details, fmt.Sprintf("Seen late: this row covers all writes between %s and %s.",
-		figure.Clock(kept.Since), figure.Clock(kept.At)))
-
-	if entry.At.Before(kept.Since.Add(-clockSlack)) { // a restore of etcd has brought back an old version
-		entry.At, entry.Estimated = kept.At.Truncate(time.Second), true
-		entry.Key += fmt.Sprint(" again ", kept.At.Unix())
-	}
-	if entry.Estimated {
-		entry.window = kept.At.Sub(kept.Since)
-	}
-}
-
 func (t *Tracker) summariseKept(stores []*versions.Store, status *collect.Status) (summary keptSummary) {
-	summary.isSource = len(stores) > 0 && t.sources.History.ShowsFile()
+	summary.isSource = len(stores) > 0 && t.sources.Chooser.ShowsFile()
 
 	for _, store := range stores {
-		reach := store.Reach()
+		reach := t.kept[store].reach(t.query.Selection()).Reach
 		name := "Collected"
 
 		if store.IsRecording() {
 			name = "R" + strings.TrimPrefix(store.Name, "r")
-		} else if status != nil {
-			reach.Since = laterOf(reach.Since, status.AddedAt(t.query.Selection()))
 		}
 		if reach.Since.IsZero() {
 			continue
@@ -223,7 +116,7 @@ func (t *Tracker) summariseKept(stores []*versions.Store, status *collect.Status
 		summary.notes = append(summary.notes, "Polled, not watched: "+strings.Join(polled, ", ")+".")
 	}
 
-	collector := t.sources.History.Collector()
+	collector := t.sources.Chooser.Collector()
 	if text, failed := collector.DescribeRecording(); failed {
 		summary.alert = text
 	} else if collector != nil && status == nil && len(stores) > 0 {

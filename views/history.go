@@ -1,4 +1,4 @@
-package timeline
+package views
 
 import (
 	"cmp"
@@ -7,36 +7,36 @@ import (
 
 	"fathom/actions"
 	"fathom/analysis/history"
-	"fathom/views"
 	"fathom/watchers"
 )
 
 // mostJournalRecords is as many as :journal shows.
 const mostJournalRecords = 2000
 
-// sourcesOf leaves the journal and the running etcd out of a saved state, which may be another cluster's.
-func sourcesOf(env *views.Env) history.Sources {
-	sources := history.Sources{Hub: env.Hub, History: env.Source}
-	if !env.Hub.Saved().IsZero() {
+// History returns what views read the past from. A saved state may be another cluster's, so it has neither the journal
+// nor the running etcd.
+func (e *Env) History() history.Sources {
+	sources := history.Sources{Hub: e.Hub, Chooser: e.Source}
+	if e.isSaved() {
 		return sources
 	}
 
-	sources.Etcd = env.Etcd
-	sources.Inferred = &env.Inferred
-	if env.Runner != nil && !env.IsDemo() {
-		sources.Journal = func(ctx context.Context) ([]history.JournalRecord, error) { return readJournal(ctx, env) }
+	sources.Etcd = e.Etcd
+	sources.Inferred, sources.Lists = &e.Inferred, &e.OpenLists
+	if e.Runner != nil && !e.IsDemo() {
+		sources.Journal = e.readJournal
 	}
 
 	return sources
 }
 
 // readJournal returns the finished actions in this cluster.
-func readJournal(ctx context.Context, env *views.Env) ([]history.JournalRecord, error) {
-	all, err := env.Runner.Past(ctx, mostJournalRecords)
-	if len(all) > 0 && env.Cluster.Recognition().Kube.UID == "" {
-		env.Cluster.Recognize(ctx)
+func (e *Env) readJournal(ctx context.Context) ([]history.JournalRecord, error) {
+	all, err := e.Runner.Past(ctx, mostJournalRecords)
+	if len(all) > 0 && e.Cluster.Recognition().Kube.UID == "" {
+		e.Cluster.Recognize(ctx)
 	}
-	here := env.Cluster.Recognition()
+	here := e.Cluster.Recognition()
 
 	var records []history.JournalRecord
 	for _, past := range all {

@@ -1,33 +1,42 @@
-package stored
+package history
 
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
+	"fathom/analysis/helm"
 	"fathom/internal/coverage"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testactions"
 	"fathom/internal/testutil/testorigin"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
+	"fathom/watchers/stored"
 )
 
 // A rollout does not push out what somebody has deleted, and what etcd has too is there once.
-func TestWitness(t *testing.T) {
-	w := NewWitness()
-	service := stored(&corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: "web", Namespace: "shop"}})
-	w.Saw(watchers.Deletion{Key: watchers.Key{GVR: kinds.Services()}, Row: &kinds.ServiceRow{Meta: kinds.Meta{Name: "web", Namespace: "shop", ResourceVersion: "7"}}, Object: service})
-	w.Saw(watchers.Deletion{Key: watchers.Key{GVR: configMaps}, Row: &watchers.TableRow{Meta: kinds.Meta{Name: "settings", Namespace: "shop", ResourceVersion: "8"}}})
+func TestOpenLists(t *testing.T) {
+	var w OpenLists
+	saw, configMaps := w.Observe(), helm.ConfigMaps.GVR
+	service := []byte(`{"apiVersion":"v1","kind":"Service","metadata":{"name":"web","namespace":"shop"}}`)
+	saw(watchers.Deletion{Key: watchers.Key{GVR: kinds.Services()}, Row: &kinds.ServiceRow{Meta: kinds.Meta{Name: "web", Namespace: "shop", ResourceVersion: "7"}}, Object: service})
+	saw(watchers.Deletion{Key: watchers.Key{GVR: configMaps}, Row: &watchers.TableRow{Meta: kinds.Meta{Name: "settings", Namespace: "shop", ResourceVersion: "8"}}})
 	for i := range 2 * mostSeen {
-		w.Saw(watchers.Deletion{Key: watchers.Key{GVR: kinds.ReplicaSets()}, Object: service,
+		saw(watchers.Deletion{Key: watchers.Key{GVR: kinds.ReplicaSets()}, Object: service,
 			Row: &kinds.WorkloadRow{Meta: kinds.Meta{Name: fmt.Sprint("web-", i), Namespace: "other"}, Owner: kinds.ObjectName{Kind: "Deployment", Name: "web"}}})
 	}
-	all, _ := w.add([]*Deleted{{Of: configMaps, Namespace: "shop", Name: "settings", Revision: 8}}, "shop")
+
+	gathered := newDeletionMerger()
+	gathered.add(deletionOf(&stored.Deleted{Of: configMaps, Namespace: "shop", Name: "settings", Revision: 8}, FromEtcd))
+	if err := w.changes(t.Context(), request{scope: scope{namespace: "shop"}, add: gathered.add}); err != nil {
+		t.Fatal(err)
+	}
+
+	all := gathered.deletions()
+	slices.Reverse(all)
 	if len(all) != 2 || all[0].At.IsZero() || len(w.controlled) > mostSeen {
 		t.Fatalf("%d deletions in shop, and %d of controllers", len(all), len(w.controlled))
 	}
@@ -51,8 +60,8 @@ func TestDeletedWithoutHistory(t *testing.T) {
 				servers.API.Seed()
 
 				etcd := testactions.NewKeys(t, 1)
-				system := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "kube-system", UID: "u-prod"}}
-				etcd.KV.Set("/registry"+systemKey, string(stored(system)), 0)
+				const system = `{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"kube-system","uid":"u-prod"}}`
+				etcd.KV.Set("/registry/namespaces/kube-system", system, 0)
 				if c.hasEtcd {
 					servers.Etcd = etcd
 				}
@@ -69,21 +78,19 @@ func TestDeletedWithoutHistory(t *testing.T) {
 				hub := watchers.NewHubOf(group, testorigin.New(), watchers.Options{})
 
 				ctx, ledger := coverage.Track(t.Context())
-				_, _, err := NewChooser(group, cl, hub, NewWitness(), FileOptions{}).Deleted(ctx, "")
-				must(t, err)
+				sources := Sources{Hub: hub, Chooser: stored.NewChooser(group, cl, hub, stored.FileOptions{})}
+				found, err := sources.Deletions(ctx, "")
+				if err != nil {
+					t.Fatal(err)
+				}
 
+				if text := found.DescribeReach(noon, Collection{}); !strings.Contains(text, "because etcd ") {
+					t.Errorf("no cause in %q", text)
+				}
 				if fails := slices.ContainsFunc(ledger.Gaps(), coverage.Gap.Fails); fails != c.hasEtcd {
 					t.Errorf("fails is %v, want %v: %v", fails, c.hasEtcd, ledger.Gaps())
 				}
 			})
 		})
-	}
-}
-
-func TestSplitRevision(t *testing.T) {
-	for word, want := range map[string]string{"12": "etcd 12", "@12": "etcd 12", "a.db@3": "a.db 3", "me@prod": "me@prod 0", "a@b@4": "a@b 4", "a.db": "a.db 0", "0": "0 0"} {
-		if source, revision := SplitRevision(word); fmt.Sprint(source, " ", revision) != want {
-			t.Errorf("%s is %s at %d", word, source, revision)
-		}
 	}
 }
