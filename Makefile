@@ -9,6 +9,8 @@ LDFLAGS = -s -w -X main.version=$(VERSION)
 # The timeout is for tests that hang. The test targets pass -vet=off because `make check` runs vet.
 TIMEOUT = 40m
 TEST = $(GO) test -vet=off -timeout $(TIMEOUT)
+# With the default heap, unit tests and staticcheck spend much of their time collecting garbage. Tests of bin/fathom keep the default.
+LARGE_HEAP = GOGC=400 GOMEMLIMIT=3GiB
 # Go's test cache does not see the files that a child process reads, so `make test` always runs these packages.
 UNCACHED = ./internal/house ./test/e2e
 # The packages with tests that need the sandbox.
@@ -101,7 +103,7 @@ demo-sample: build
 
 .PHONY: test
 test: bin/fathom
-	$(TEST) $(call packages-except,$(UNCACHED))
+	$(LARGE_HEAP) $(TEST) $(call packages-except,$(UNCACHED))
 	$(TEST) -count 1 $(UNCACHED)
 	@echo 'Not run: the race detector, and the tests that need the sandbox. make test-all runs them.'
 
@@ -139,8 +141,8 @@ check:
 	$(GO) vet -tags $(TAGS) ./...
 	cd cmd/sandbox && $(GO) vet ./...
 	$(GO) build -o bin/staticcheck honnef.co/go/tools/cmd/staticcheck
-	bin/staticcheck -tags $(TAGS) ./...
-	cd cmd/sandbox && ../../bin/staticcheck ./...
+	$(LARGE_HEAP) bin/staticcheck -tags $(TAGS) ./...
+	cd cmd/sandbox && $(LARGE_HEAP) ../../bin/staticcheck ./...
 
 # See docs/performance.md. SCALE has the clusters of TestScale as NODES/PODS, and KEYS the sizes of TestScaleKeys.
 SCALE ?= 1000/50000 5000/150000

@@ -462,7 +462,7 @@ func TestEverySize(t *testing.T) {
 			p := situation(t)
 			for w := 0; w < 210; w += 7 {
 				for h := 0; h < 60; h += 1 + h/4 {
-					screen(p, [2]int{w, h})
+					p.Draw(draw.NewCanvas(w, h).Area(), true)
 					for _, s := range p.spots {
 						if w > 0 && h > 0 && (s.X < 0 || s.Y < 0 || s.X+s.W > w || s.Y+s.H > h) {
 							t.Fatalf("%s at %dx%d: %s is at %+v", name, w, h, s.id, s.Rect)
