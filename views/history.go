@@ -16,7 +16,10 @@ const mostJournalRecords = 2000
 // History returns what views read the past from. A saved state may be another cluster's, so it has neither the journal
 // nor the running etcd.
 func (e *Env) History() history.Sources {
-	sources := history.Sources{Hub: e.Hub, Chooser: e.Source}
+	sources := history.Sources{Hub: e.Hub, Chooser: e.Source, Keys: e.Cluster.Etcd()}
+	if e.Runner != nil { // a UID is the same object in any state
+		sources.JournalOf = e.Runner.Done
+	}
 	if e.isSaved() {
 		return sources
 	}

@@ -126,8 +126,7 @@ func (c *testCase) read(t *testing.T) *Timeline {
 }
 
 func readPresent(t *testing.T, tracker *Tracker) {
-	tracker.readEvents(t.Context())
-	tracker.readPods(t.Context())
+	tracker.readWatched(t.Context(), &eventSource{reader: tracker.sources.Hub}, &podSource{reader: tracker.sources.Hub})
 	tracker.readJournal(t.Context())
 
 	for _, resource := range tracker.served.all {

@@ -88,6 +88,9 @@ type Change struct {
 	// InEtcd means that etcd's history had the revision when it was read.
 	InEtcd bool
 
+	// Stored is nil unless the change is from the history of one etcd key.
+	Stored *KeyVersion
+
 	// These are nil unless the change was inferred from them.
 	Template *TemplateRevision
 	Write    *Write

@@ -15,7 +15,6 @@ import (
 	"fathom/internal/diff/changes"
 	"fathom/internal/figure"
 	"fathom/watchers/etcd/keys"
-	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 	"fathom/watchers/versions"
 )
@@ -80,20 +79,20 @@ func (p *Reader) readSources(ctx context.Context, sources []source) (older []*Ch
 		unread += " The collected history has gaps; see :timeline."
 	}
 
-	return slices.DeleteFunc(gathered.merged(), p.isInEtcd), unread
+	return slices.DeleteFunc(gathered.merged(), p.etcd.covers), unread
 }
 
 // arrangeOlder makes rows of entries, of the writes without a time, and of the oldest revision in etcd.
 func (p *Reader) arrangeOlder(entries []*Change, object *unstructured.Unstructured) {
 	for _, entry := range slices.Backward(entries) {
-		p.older = append(p.older, p.changeOfEntry(entry))
+		p.older = append(p.older, p.rowOf(entry))
 	}
 
 	if object != nil {
 		for _, entry := range UndatedWrites(p.resource(), object) {
 			isDated := slices.ContainsFunc(entries, func(other *Change) bool { return other.Manager == entry.Manager })
 			if !isDated {
-				undated := p.changeOfEntry(entry)
+				undated := p.rowOf(entry)
 				undated.at, undated.vague = object.GetCreationTimestamp().Add(1), true // some time after the creation
 				p.insertOlder(undated)
 			}
@@ -184,34 +183,10 @@ func (p *Reader) current(ctx context.Context) (*unstructured.Unstructured, error
 	return u, nil
 }
 
-// isInEtcd reports whether an entry is also among the revisions that etcd has with their predecessors.
-func (p *Reader) isInEtcd(entry *Change) bool {
-	oldest := p.oldest()
-
-	switch {
-	case oldest == nil:
-		return false
-	case entry.Revision != 0:
-		return slices.ContainsFunc(p.revisions, func(r keys.Revision) bool { return r.Revision == entry.Revision && !r.First })
-	case entry.Source == FromMetadata, entry.Source == FromManagedFields: // they are the oldest version's
-		return false
-	case entry.At.After(oldest.At.Add(maxSkew)):
-		return true
-	}
-
-	return slices.ContainsFunc(p.revisions, func(r keys.Revision) bool {
-		if r.Changed == nil || !entry.Estimated && r.At.Sub(entry.At).Abs() > maxSkew {
-			return false
-		}
-
-		return entry.User != "" && entry.Manager == r.By.Manager || strings.Contains(strings.Join(r.Changed.What, ", "), entry.What())
-	})
-}
-
 // oldestChange returns the row of the oldest revision that etcd has. There is no earlier one to compare it with, so managedFields must say
 // what changed.
 func (p *Reader) oldestChange(r *keys.Revision) *Row {
-	c := p.changeOf(r)
+	c := p.rowOf(p.etcd.oldest())
 	if status := r.By.Subresource == "status"; status || r.Kind == "Lease" {
 		c.update(status)
 		return c
@@ -236,45 +211,4 @@ func owned(first []string, count int) string {
 		s += " and " + figure.Count(n) + " more"
 	}
 	return s
-}
-
-// changeOfEntry returns a row for a change that is not among etcd's revisions.
-func (p *Reader) changeOfEntry(entry *Change) *Row {
-	c := &Row{
-		NamedRow: feed.NamedRow{UID: entry.Key, Name: entry.Key},
-		Change:   entry, In: p.Object, at: entry.At.UTC(),
-		What: []string{entry.What()}, Manager: entry.Manager, with: entry.User, Source: string(entry.Source),
-	}
-
-	switch {
-	case entry.Source.HasVersions():
-		c.Revision.Revision = entry.Revision
-		c.Deleted = entry.Type == Deletion && entry.After == nil
-	case entry.Record != nil:
-		c.What = []string{entry.Record.Message}
-	case entry.Write != nil:
-		c.What = []string{owned(entry.Write.Fields, entry.Write.Count)}
-		c.By.Operation, c.By.Subresource = entry.Write.Operation, entry.Write.Subresource
-	case entry.Template != nil:
-		c.describeRollout(entry.Template)
-	}
-
-	return c
-}
-
-func (c *Row) describeRollout(template *TemplateRevision) {
-	c.In = template.In
-	c.vague = template.Undated && c.Change.Estimated
-
-	c.Source = fmt.Sprint("revision ", template.Number)
-	if template.In.Kind == "ReplicaSet" {
-		c.Source = fmt.Sprint("ReplicaSet ", template.Number)
-	}
-
-	switch c.What = slices.Clone(template.What); {
-	case template.Rollback:
-		c.What = append(c.What, "rolled back")
-	case len(c.What) == 0:
-		c.What = []string{"pod template changed"}
-	}
 }

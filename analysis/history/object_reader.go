@@ -6,22 +6,15 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strconv"
-	"strings"
-	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
-	"fathom/actions/journal"
 	"fathom/analysis/revisions"
 	"fathom/cluster"
 	"fathom/internal/coverage"
-	"fathom/internal/figure"
-	"fathom/watchers"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/etcd/keys"
 	"fathom/watchers/feed"
-	"fathom/watchers/stored"
 )
 
 const (
@@ -29,29 +22,17 @@ const (
 	MaxRevisions = 20_000 // revisions kept in memory, about 5 MB
 )
 
-// KeySources are what a history is read from. Each may be nil.
-type KeySources struct {
-	Keys    *keys.Reader
-	Hub     *watchers.Hub
-	Origin  *stored.Origin // that of the keys; it dates their revisions
-	Chooser *stored.Chooser
-	Journal func(ctx context.Context, uid string) ([]journal.Event, error) // what fathom did to an object
-}
-
 // Reader collects the changes of an object or a key: first all revisions that etcd still has, then older changes from other sources
 // (object_older.go). It is not safe for concurrent use.
 type Reader struct {
-	from   KeySources
+	from   Sources
 	Object revisions.Object // has no name if the key does not belong to an object
-	keys   *keys.Reader     // nil without etcd
-	key    string
-	other  string // another key under which the object may be stored
-	walk   *keys.History
+	etcd   *keySource       // nil without etcd
 
-	revisions []keys.Revision // newest first
-	older     []*Row          // from other sources
-	Progress  Progress
-	Gaps      []coverage.Gap // the sources that could not be read
+	stored   []*Row // from etcd, newest first
+	older    []*Row // from other sources
+	Progress Progress
+	Gaps     []coverage.Gap // the sources that could not be read
 }
 
 // Progress is how far back a history was read.
@@ -64,12 +45,10 @@ type Progress struct {
 }
 
 // NewReader returns a reader that has not read anything yet. The object is stored in etcd under key, or else under other.
-func NewReader(from KeySources, o revisions.Object, key, other string) *Reader {
-	p, prefix := &Reader{from: from, Object: o, key: key, other: other}, ""
-	if from.Keys != nil {
-		p.keys = from.Keys
-		prefix = from.Keys.Prefix()
-		p.walk = p.keys.History(key)
+func NewReader(from Sources, o revisions.Object, key, other string) *Reader {
+	p, prefix := &Reader{from: from, Object: o, etcd: from.keySource(key, other)}, ""
+	if p.etcd != nil {
+		prefix = p.etcd.keys.Prefix()
 	}
 	if id, err := codec.ObjectOf(prefix, key); o.Name == "" && err == nil {
 		p.Object.GVR.Group, p.Object.GVR.Resource, p.Object.Namespace, p.Object.Name = id.Group, id.Resource, id.Namespace, id.Name
@@ -93,47 +72,48 @@ func (p *Reader) Next(ctx context.Context) error {
 }
 
 func (p *Reader) readNext(ctx context.Context) error {
-	if p.keys == nil {
+	if p.etcd == nil {
 		return p.readOlder(ctx, "Without etcd,")
 	}
-	end, err := p.nextPage(ctx)
+	etcd := p.etcd
+	err := p.nextPage(ctx)
 	switch {
-	case err != nil && len(p.revisions) == 0 && ctx.Err() == nil && p.HasOtherSources():
+	case err != nil && len(p.stored) == 0 && ctx.Err() == nil && p.HasOtherSources():
 		gap := coverage.Gap{Resource: "revisions", Level: coverage.Failed, Why: err.Error()}
 		if errors.Is(err, rpctypes.ErrPermissionDenied) || cluster.Classify(err).Denied() {
 			gap.Level = coverage.Forbidden
 		}
 		coverage.Record(ctx, gap)
 
-		p.keys = nil
-		return p.readOlder(ctx, fmt.Sprintf("%s cannot be read: %v. Without etcd data,", p.from.Keys, err))
-	case err != nil || !end.Reached:
+		p.etcd = nil
+		return p.readOlder(ctx, fmt.Sprintf("%s cannot be read: %v. Without etcd data,", etcd.keys, err))
+	case err != nil || !etcd.end.Reached:
 		return err
 	}
-	return p.finish(ctx, end)
+	return p.finish(ctx, etcd.end)
 }
 
 // Further looks for earlier lives of the key in all revisions that etcd has.
 func (p *Reader) Further(ctx context.Context) error {
-	p.walk.LookThrough(math.MaxInt64)
+	p.etcd.walk.LookThrough(math.MaxInt64)
 	return p.Next(ctx)
 }
 
-// nextPage reads the next page of revisions from etcd. If the key has none at all, it continues with the object's other key.
-func (p *Reader) nextPage(ctx context.Context) (keys.HistoryEnd, error) {
-	page, err := p.walk.Next(ctx, PageSize)
+// nextPage reads the next page of revisions from etcd.
+func (p *Reader) nextPage(ctx context.Context) error {
+	err := p.etcd.changes(ctx, request{add: func(changes ...*Change) {
+		for _, change := range changes {
+			p.stored = append(p.stored, p.rowOf(change))
+		}
+	}})
 	if err != nil {
-		return page.End, err
+		return err
 	}
-	p.addTimes(ctx, page.Revisions)
-	p.revisions = append(p.revisions, page.Revisions...)
-	p.Progress = Progress{Revisions: len(p.revisions), All: page.End.Reached, Unseen: page.End.Unseen, Note: page.End.Why, Key: p.key}
-	if len(p.revisions) == 0 && page.End.Reached && p.other != "" {
-		p.key, p.other = p.other, ""
-		p.walk = p.keys.History(p.key)
-		return p.nextPage(ctx)
-	}
-	return page.End, nil
+
+	end := p.etcd.end
+	p.Progress = Progress{Revisions: len(p.stored), All: end.Reached, Unseen: end.Unseen, Note: end.Why, Key: p.etcd.key}
+
+	return nil
 }
 
 // finish notes why etcd has no more revisions. If older ones were compacted away, it reads what other sources know.
@@ -141,7 +121,7 @@ func (p *Reader) finish(ctx context.Context, end keys.HistoryEnd) error {
 	switch oldest := p.oldest(); {
 	case oldest == nil: // another etcd may have it, as is usual for events
 		if !p.HasOtherSources() || p.readOlder(ctx, "The object is not in this etcd. Its") != nil {
-			p.Progress.Note = fmt.Sprintf("key not found in %s: %s", p.keys, end.Why)
+			p.Progress.Note = fmt.Sprintf("key not found in %s: %s", p.etcd.keys, end.Why)
 		}
 	case oldest.Created() && end.Unseen == 0:
 		p.Progress.Note = "All changes since creation."
@@ -150,7 +130,7 @@ func (p *Reader) finish(ctx context.Context, end keys.HistoryEnd) error {
 		}
 	case oldest.First:
 		since := fmt.Sprintf("revision %d", end.Compacted)
-		if at := p.timeOf(ctx, end.Compacted); !at.IsZero() {
+		if at := p.etcd.origin.Written(ctx, end.Compacted); !at.IsZero() {
 			since = at.Local().Format("15:04")
 		}
 		return p.readOlder(ctx, "etcd was compacted up to "+since+". Older")
@@ -160,34 +140,12 @@ func (p *Reader) finish(ctx context.Context, end keys.HistoryEnd) error {
 	return nil
 }
 
-// addTimes estimates the time of revisions that do not contain it, such as scaling and deletions.
-func (p *Reader) addTimes(ctx context.Context, all []keys.Revision) {
-	if p.Object.Name == "" {
-		return
-	}
-	for i := range all {
-		if r := &all[i]; r.At.IsZero() {
-			if r.At = p.timeOf(ctx, r.Revision); r.At.IsZero() { // then older revisions have none either
-				return
-			}
-		}
-	}
-}
-
-func (p *Reader) timeOf(ctx context.Context, revision int64) time.Time {
-	if p.from.Origin == nil {
-		return time.Time{}
-	}
-
-	return p.from.Origin.Written(ctx, revision)
-}
-
 // oldest returns the oldest revision that etcd still has, or nil if it has none.
 func (p *Reader) oldest() *keys.Revision {
-	if len(p.revisions) == 0 {
-		return nil
+	if oldest := p.etcd.oldest(); oldest != nil {
+		return &oldest.Stored.Revision
 	}
-	return &p.revisions[len(p.revisions)-1]
+	return nil
 }
 
 // Rows returns the changes, newest first. Consecutive minor updates are folded into one row unless unfolded is true.
@@ -201,119 +159,13 @@ func (p *Reader) Rows(unfolded bool) []feed.Row {
 		c.Order = len(all)
 		all = append(all, c)
 	}
-	for i := range p.revisions {
-		if r := &p.revisions[i]; !r.First || len(p.older) == 0 { // otherwise older contains the first one
-			put(p.changeOf(r))
+	for _, c := range p.stored {
+		if !c.First || len(p.older) == 0 { // otherwise older contains the first one
+			put(new(*c)) // fold changes it
 		}
 	}
 	for _, c := range p.older {
-		clone := *c // because fold changes it
-		put(&clone)
+		put(new(*c))
 	}
 	return feed.AsRows(all)
 }
-
-// Row is a row of a history.
-type Row struct {
-	feed.NamedRow
-	keys.Revision // zero if the change is not from etcd
-	Order         int
-	at            time.Time
-	vague         bool     // at is only a lower bound
-	What          []string // what changed, most important first; empty for minor updates
-	Manager       string   // the field manager, if known
-	with          string   // the user of that manager, if known
-	Source        string
-
-	Updates int    // how many minor updates the row stands for; 0 if it is not one
-	sort    string // what kind of minor update, such as "status update"
-	Base    int64  // the revision to compare with; 0 means the previous one
-
-	// Where to find more. A change from etcd has Reader and Key, and others have Change and In.
-	Reader *keys.Reader
-	Key    string
-	Change *Change
-	In     revisions.Object // the object itself, or the one that keeps its pod template
-}
-
-// changeOf returns the row of a revision.
-func (p *Reader) changeOf(r *keys.Revision) *Row {
-	id := strconv.FormatInt(r.Revision, 10)
-	c := &Row{NamedRow: feed.NamedRow{UID: id, Name: id}, Revision: *r, at: r.At, Source: "etcd " + id}
-	c.Object, c.Reader, c.Key = nil, p.keys, p.key
-	if !r.SameBy {
-		c.Manager = r.By.Manager
-	}
-	switch {
-	case r.Deleted:
-		c.What = []string{"deleted"}
-	case r.Created():
-		c.What = []string{"created"}
-	case r.Changed == nil:
-		c.What = []string{"changed"}
-	case len(r.Changed.What) > 0:
-		c.What = r.Changed.What
-	default:
-		c.update(r.Changed.Status)
-	}
-	return c
-}
-
-// update marks a change as a minor update, which can be folded.
-func (c *Row) update(status bool) {
-	c.Updates, c.sort = 1, "minor update"
-	switch {
-	case c.Kind == "Lease":
-		c.sort = "renewal"
-	case status:
-		c.sort = "status update"
-	}
-}
-
-// fold adds an older minor update to the row.
-func (c *Row) fold(older *Row) {
-	c.Updates++
-	if c.sort != older.sort {
-		c.sort = "minor update"
-	}
-	if !slices.Contains(strings.Split(c.Manager, ", "), older.Manager) {
-		c.Manager = strings.TrimPrefix(c.Manager+", "+older.Manager, ", ")
-	}
-	if c.Base = older.Revision.Revision - 1; older.First {
-		c.Base = older.Seen
-	}
-	c.Source = "etcd"
-}
-
-func (c *Row) Text() string {
-	switch c.Updates {
-	case 0:
-		return strings.Join(c.What, ", ")
-	case 1:
-		return c.sort
-	}
-	return figure.Plural(c.Updates, c.sort)
-}
-
-// When returns the time of the change, or zero if it is not known.
-func (c *Row) When() time.Time {
-	if c.vague {
-		return time.Time{}
-	}
-	return c.at
-}
-
-// Author returns the field manager and its user, such as "fathom (ada)".
-func (c *Row) Author() string {
-	s := c.Manager
-	if c.By.Operation == "Apply" {
-		s += " (apply)"
-	}
-	if c.with != "" {
-		s += " (" + c.with + ")"
-	}
-	return s
-}
-
-// NotBefore is like When, but for a change without a time it returns the one by which it is sorted.
-func (c *Row) NotBefore() time.Time { return c.at }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"time"
 
+	"fathom/actions/journal"
+	"fathom/cluster"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
 	"fathom/watchers/stored"
@@ -13,12 +15,15 @@ import (
 
 // Sources are what the past of a cluster, or of a saved state, is read from. All but Hub may be nil.
 type Sources struct {
-	Hub      *watchers.Hub
-	Chooser  *stored.Chooser
-	Etcd     *etcd.Watcher
-	Journal  func(context.Context) ([]JournalRecord, error)
-	Inferred *Inferred
-	Lists    *OpenLists
+	Hub     *watchers.Hub
+	Chooser *stored.Chooser
+	Etcd    *etcd.Watcher
+	Keys    *cluster.Etcd // if no chooser has it
+	Journal func(context.Context) ([]JournalRecord, error)
+	// JournalOf also finds the actions on one object that are too old for Journal.
+	JournalOf func(ctx context.Context, uid string) ([]journal.Event, error)
+	Inferred  *Inferred
+	Lists     *OpenLists
 }
 
 // source knows a part of the past.
@@ -50,7 +55,8 @@ type request struct {
 
 	// The following are optional. The limits save work: a source may pass on more.
 	after    int64
-	until    func() int64 // a revision, or 0
+	until    func() int64       // a revision, or 0
+	isNew    func(*Change) bool // whether add would keep a change that it does not have yet
 	gap      func(versions.Gap)
 	caughtUp func()
 	follow   bool // a running etcd goes on until the context ends
@@ -72,6 +78,11 @@ type withoutStates struct{}
 func (withoutStates) stateAt(context.Context, stored.Moment) (*stored.Origin, error) {
 	return nil, errors.ErrUnsupported
 }
+
+// withoutReach is part of the sources that infer changes, and so never have all of a period.
+type withoutReach struct{ withoutStates }
+
+func (withoutReach) reach(string) reach { return reach{} }
 
 // readAll asks each source in turn, and returns the errors of all.
 func readAll(ctx context.Context, r request, sources ...source) (err error) {

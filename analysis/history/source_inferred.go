@@ -16,7 +16,7 @@ import (
 // objectSource infers the changes of one object from its metadata, its controller's revisions and fathom's journal.
 type objectSource struct {
 	withoutStates
-	from     KeySources
+	from     Sources
 	resource kinds.Resource
 	object   *unstructured.Unstructured
 	unread   []string
@@ -33,7 +33,7 @@ func (s *objectSource) changes(ctx context.Context, r request) error {
 			s.unread = append(s.unread, fmt.Sprintf("Cannot read its %ss: %s.", revisions.KeptIn(s.object), cluster.Explain(err)))
 		}
 	}
-	if s.from.Journal != nil {
+	if s.from.JournalOf != nil {
 		s.readJournal(ctx, r)
 	}
 
@@ -43,7 +43,7 @@ func (s *objectSource) changes(ctx context.Context, r request) error {
 func (s *objectSource) readJournal(ctx context.Context, r request) {
 	uid := string(s.object.GetUID())
 
-	events, err := s.from.Journal(ctx, uid)
+	events, err := s.from.JournalOf(ctx, uid)
 	if err != nil {
 		s.unread = append(s.unread, fmt.Sprintf("Cannot read fathom's journal: %s.", cluster.Explain(err)))
 	}

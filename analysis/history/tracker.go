@@ -6,8 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"k8s.io/apimachinery/pkg/util/sets"
-
 	"fathom/internal/coverage"
 	"fathom/internal/run"
 	"fathom/watchers/kinds"
@@ -42,11 +40,9 @@ type Tracker struct {
 	resolved bool
 
 	// Each of these belongs to one reader.
-	listings   map[string]listing
-	seenPods   sets.Set[*kinds.PodRow]
-	seenEvents sets.Set[*kinds.EventRow]
-	etcd       *etcdSource
-	kept       map[*versions.Store]*keptSource
+	listed map[kinds.Resource]*listedSource
+	etcd   *etcdSource
+	kept   map[*versions.Store]*keptSource
 
 	settled chan struct{} // wakes the publisher
 }
@@ -62,13 +58,13 @@ const (
 // NewTracker returns a tracker that has not read anything yet.
 func NewTracker(sources Sources, query Query) *Tracker {
 	t := &Tracker{
-		merger:   newMerger(query.Since),
-		sources:  sources,
-		query:    query,
-		reread:   make(chan struct{}, 1),
-		settled:  make(chan struct{}, 1),
-		listings: map[string]listing{},
-		kept:     map[*versions.Store]*keptSource{},
+		merger:  newMerger(query.Since),
+		sources: sources,
+		query:   query,
+		reread:  make(chan struct{}, 1),
+		settled: make(chan struct{}, 1),
+		listed:  map[kinds.Resource]*listedSource{},
+		kept:    map[*versions.Store]*keptSource{},
 	}
 	t.accepts, t.inferred = t.isWanted, sources.Inferred
 	t.etcd = newEtcdSource(sources.Chooser, t.openEtcd)
@@ -77,7 +73,7 @@ func NewTracker(sources Sources, query Query) *Tracker {
 }
 
 func (t *Tracker) request() request {
-	return request{scope: t.scope, served: t.served, add: t.add, since: t.oldestWanted, gap: t.addGap}
+	return request{scope: t.scope, served: t.served, add: t.add, since: t.oldestWanted, isNew: t.isNew, gap: t.addGap}
 }
 
 // Reread makes the tracker read the journal and the common resources now, as after an action.
@@ -168,75 +164,6 @@ func (t *Tracker) waitToRepeat(ctx context.Context, pause time.Duration, wake <-
 	}
 
 	return ctx.Err() == nil
-}
-
-func (t *Tracker) followWatches(ctx context.Context) {
-	defer func() { t.seenPods, t.seenEvents = nil, nil }() // a hidden timeline must not keep replaced rows alive
-
-	for {
-		start := time.Now()
-		t.readEvents(ctx)
-		t.readPods(ctx)
-		t.readLiveElections()
-
-		pause := pauseAfter(start, watchInterval)
-		if t.finish(ctx, readingEvents) { // that included the wait for the first lists
-			pause = watchInterval
-		}
-
-		if !t.waitToRepeat(ctx, pause, nil) {
-			return
-		}
-	}
-}
-
-// followLists sweeps again only what has failed while a history reports every change.
-func (t *Tracker) followLists(ctx context.Context) {
-	var nextFullSweep time.Time
-
-	for {
-		start := time.Now()
-		full := !start.Before(nextFullSweep)
-		t.readJournal(ctx)
-
-		for _, resource := range t.served.all {
-			if isSwept(resource) && ctx.Err() == nil && (full || isCommon(resource)) && t.needsSweep(resource) {
-				t.sweepResource(ctx, resource)
-			}
-		}
-		t.finish(ctx, readingObjects)
-
-		pause := pauseAfter(start, commonInterval)
-		if full {
-			nextFullSweep = time.Now().Add(pauseAfter(start, sweepInterval))
-			pause = min(pause, sweepInterval)
-		}
-
-		if !t.waitToRepeat(ctx, pause, t.reread) {
-			return
-		}
-	}
-}
-
-func (t *Tracker) needsSweep(resource kinds.Resource) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-
-	gaps, swept := t.found.gaps[resource.GVR.GroupResource().String()]
-	failed := slices.ContainsFunc(gaps, coverage.Gap.Fails)
-	forbidden := slices.ContainsFunc(gaps, func(gap coverage.Gap) bool { return gap.Level == coverage.Forbidden })
-	last, listed := t.listings[resource.GVR.GroupResource().String()]
-
-	if forbidden && !listed { // each attempt would be a denial in the audit log
-		return false
-	}
-
-	if swept && !failed && t.isCollectedSince(resource, last.at) {
-		return false
-	}
-
-	// etcd's history has no metadata of Secrets, and so no field managers.
-	return !swept || failed || !t.found.following || IsSecret(resource.GVR)
 }
 
 // finish notes that a reader has its first result, and reports whether that is news.

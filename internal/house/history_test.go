@@ -18,6 +18,7 @@ var (
 	historyCalls = map[string]int{
 		"History": 1, "LoadedHistory": 0, "Deletions": 3, "StateInEtcd": 2,
 		"Kept": 0, "KeptFor": 1, "KeptState": 2, "KeptVersion": 6, "Stores": 0,
+		"WithLoadedWAL": 0, "Until": 4, "Written": 2, "EachChange": 4, "Changes": 3,
 	}
 )
 

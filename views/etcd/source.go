@@ -20,28 +20,8 @@ func SavedState(env *views.Env) *stored.Origin {
 	return nil
 }
 
-// HistoryOrigin returns the origin that has the earlier revisions of a pane's source, with the WAL if that is loaded.
-// It is nil if there is none.
-func HistoryOrigin(env *views.Env) *stored.Origin {
-	own := SavedState(env)
-	if own == nil && env.Source != nil {
-		own = env.Source.Running()
-	}
-
-	return own.WithLoadedWAL()
-}
-
 // KeyReader returns a new reader of the keys in a pane's source, or nil if that has none.
-func KeyReader(env *views.Env) *keys.Reader {
-	if origin := HistoryOrigin(env); origin != nil {
-		return origin.KeyReader()
-	}
-	if running := env.Cluster.Etcd(); running != nil {
-		return keys.NewReader(running)
-	}
-
-	return nil
-}
+func KeyReader(env *views.Env) *keys.Reader { return env.History().KeyReader() }
 
 // WithKeyIn gives an object the key that it has for a reader, since each source may have another --etcd-prefix.
 func WithKeyIn(reader *keys.Reader, o pane.Object) pane.Object {

@@ -13,7 +13,6 @@ import (
 	"fathom/views"
 	etcdviews "fathom/views/etcd"
 	"fathom/views/kube"
-	"fathom/watchers/stored"
 )
 
 // readerOf returns a reader of the history of an object or a key, or an error if there is nothing to read from.
@@ -25,32 +24,28 @@ func readerOf(env *views.Env, o pane.Object) (*history.Reader, error) {
 		o = env.WithKey(o)
 	}
 
-	from := history.KeySources{Keys: etcdviews.KeyReader(env), Origin: etcdviews.HistoryOrigin(env), Chooser: env.Source}
-	if from.Origin == nil && from.Keys != nil {
-		from.Origin = stored.OfEtcd(env.Cluster.Etcd(), nil)
-	}
-	if env.Hub != nil {
-		from.Hub = env.Hub
-	}
-	if env.Runner != nil {
-		from.Journal = env.Runner.Done
-	}
+	from, keys := env.History(), etcdviews.KeyReader(env)
 
-	o = etcdviews.WithKeyIn(from.Keys, o)
+	o = etcdviews.WithKeyIn(keys, o)
 	p := history.NewReader(from, revisions.Object{GVR: o.GVR, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name, UID: o.UID}, o.Key, o.OtherKey)
-	if from.Keys == nil && !p.HasOtherSources() {
+	if keys == nil && !p.HasOtherSources() {
 		return nil, fmt.Errorf("cannot read history: %w", env.Lacks(views.Etcd))
 	}
 	return p, nil
 }
 
 // detailOf returns what a change changed, as far as its source knows.
-func detailOf(ctx context.Context, c *history.Row) ([]string, error) {
-	if c.Change != nil {
+func detailOf(ctx context.Context, env *views.Env, c *history.Row) ([]string, error) {
+	if c.Change.Stored == nil {
 		return kube.DescribeEntry(ctx, c.Change), nil
 	}
 
-	states, err := etcdviews.ReadStates(ctx, c.Reader, c.Key, c.Seen, c.Base)
+	reader := etcdviews.KeyReader(env)
+	if reader == nil {
+		return nil, env.Lacks(views.Etcd)
+	}
+
+	states, err := etcdviews.ReadStates(ctx, reader, c.Change.Stored.Key, c.Seen, c.Base)
 	return append(wordsOf(c), states.Lines()...), err
 }
 

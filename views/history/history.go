@@ -9,11 +9,9 @@ import (
 	"time"
 
 	tea "charm.land/bubbletea/v2"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/actions"
 	"fathom/analysis/history"
-	"fathom/analysis/revisions"
 	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/keymap"
@@ -26,8 +24,8 @@ import (
 	etcdviews "fathom/views/etcd"
 	"fathom/views/kube"
 	"fathom/views/list"
-	"fathom/watchers/etcd/codec"
 	"fathom/watchers/feed"
+	"fathom/watchers/stored"
 )
 
 // historyPane lists who changed what in an object or a key, newest first.
@@ -209,7 +207,7 @@ func (p *historyPane) look() tea.Cmd {
 		return nil
 	}
 	return p.beside.Look(p.Env, p, c.UID, func(ctx context.Context) ([]string, error) {
-		return detailOf(ctx, c)
+		return detailOf(ctx, p.Env, c)
 	})
 }
 
@@ -248,8 +246,8 @@ func (p *historyPane) enter(row feed.Row) tea.Cmd {
 		return p.toggleFullDiff()
 	case c.Deleted:
 		return views.Toast("this change is a deletion; press d to see what was deleted", false)
-	case c.Reader != nil:
-		return views.Open(pane.Ref{View: "value", Object: pane.Object{Key: c.Key, Revision: c.Seen}})
+	case c.Change.Stored != nil:
+		return views.Open(pane.Ref{View: "value", Object: pane.Object{Key: c.Change.Stored.Key, Revision: c.Seen}})
 	default:
 		o := pane.Object{GVR: c.In.GVR, Kind: c.In.Kind, Namespace: c.In.Namespace, Name: c.In.Name, UID: c.In.UID}
 		return views.Open(pane.Ref{View: "yaml", Namespace: o.Namespace, Object: o})
@@ -304,10 +302,7 @@ func (p *historyPane) Suggests() keymap.Intent {
 	if change != nil && isKept(change) && kube.WhyNotRestorable(change.Change) == "" {
 		return actions.RestoreID
 	}
-	if change == nil || change.Reader == nil {
-		return ""
-	}
-	if _, err := codec.ObjectOf(change.Reader.Prefix(), change.Key); err != nil {
+	if change == nil || change.Change.Stored == nil || change.Change.Object.Name == "" {
 		return ""
 	}
 
@@ -316,11 +311,9 @@ func (p *historyPane) Suggests() keymap.Intent {
 
 // restoreChoice is the message that says which version of an object to restore.
 type restoreChoice struct {
-	resource        schema.GroupVersionResource
-	namespace, name string
-	revision        int64
-	previous        bool // it replaces the selected version, which is the current one
-	err             error
+	version  *stored.Deleted
+	previous bool // it replaces the selected version, which is the current one
+	err      error
 }
 
 // PutBack restores the object as it was after the selected change, or before its deletion.
@@ -335,34 +328,17 @@ func (p *historyPane) PutBack() tea.Cmd {
 		isCurrent := c.Order == p.newest() && env.Hub.Saved().IsZero()
 		return kube.RestoreEntry(env, c.Change, nil, isCurrent)
 	}
-	if c.Reader == nil {
+	if c.Change.Stored == nil {
 		return views.Toast("this version is no longer in etcd. Restore from a snapshot, or press R on a workload to roll back", true)
 	}
-	id, err := codec.ObjectOf(c.Reader.Prefix(), c.Key)
-	if err != nil || env.Source == nil {
+	if c.Change.Object.Name == "" || env.Source == nil {
 		return views.Toast("only Kubernetes objects can be restored, because restores use the API server", true)
-	}
-
-	choice := restoreChoice{
-		resource:  schema.GroupVersionResource{Group: id.Group, Resource: id.Resource},
-		namespace: id.Namespace,
-		name:      id.Name,
-	}
-	if c.Deleted {
-		choice.revision = c.Revision.Revision - 1
-		return p.confirmRestore(choice)
-	}
-	if c.Reader.Saved() { // even its newest version may differ from the cluster's
-		choice.revision = c.Seen
-		return p.confirmRestore(choice)
 	}
 
 	job := views.Job{What: "finding the version to restore", For: p, Awaited: "the history"}
 	return env.Go(job, func(ctx context.Context) tea.Msg {
-		reader := history.NewReader(history.KeySources{Keys: c.Reader}, revisions.Object{}, c.Key, "")
-		choice.revision, choice.err = reader.RevisionToRestore(ctx, c.Seen)
-		choice.previous = choice.revision != c.Seen
-		return choice
+		version, previous, err := env.History().VersionToRestore(ctx, c.Change)
+		return restoreChoice{version, previous, err}
 	})
 }
 
@@ -371,14 +347,12 @@ func (p *historyPane) confirmRestore(choice restoreChoice) tea.Cmd {
 		return views.Toast(choice.err.Error(), true)
 	}
 
-	origin := etcdviews.HistoryOrigin(p.Env)
-	from := fmt.Sprintf("%s at revision %d", origin.Name, choice.revision)
+	from := fmt.Sprintf("%s at revision %d", choice.version.Origin().Name, choice.version.Revision-1)
 	if choice.previous {
 		from += " (the previous version)"
 	}
 
-	version := origin.Until(choice.resource, choice.namespace, choice.name, choice.revision+1)
-	return kube.Restore(p.Env, from, kube.PickDeleted(version))
+	return kube.Restore(p.Env, from, kube.PickDeleted(choice.version))
 }
 
 // further looks for earlier lives of the key in all revisions that etcd has.

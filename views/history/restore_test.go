@@ -11,12 +11,11 @@ import (
 	"fathom/internal/testutil/testetcd"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
-	"fathom/watchers/etcd/keys"
 )
 
 func TestRestoringTheCurrentVersionOffersThePreviousOne(t *testing.T) {
 	etcd := testetcd.Start(t)
-	sources := history.KeySources{Keys: keys.NewReader(testviews.OpenEtcd(t, true, etcd.URL).Etcd())}
+	sources := history.Sources{Keys: testviews.OpenEtcd(t, true, etcd.URL).Etcd()}
 	check := func(name string, selected, want int64, wantErr error) {
 		t.Helper()
 

@@ -35,25 +35,26 @@ func isSwept(resource kinds.Resource) bool {
 	return !isNoise(resource.GVR.GroupResource()) && resource.GVR != kinds.Pods() && resource.GVR != kinds.ReplicaSets()
 }
 
-// sweepResource infers changes from the current objects of one resource. It skips those that have not changed since
-// the last sweep.
-func (t *Tracker) sweepResource(ctx context.Context, resource kinds.Resource) {
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
-	defer cancel()
+// listedSource infers changes from the current objects of one resource. A second call of changes skips the objects that
+// have not changed, and reports those that are gone.
+type listedSource struct {
+	withoutReach
+	reader   watchers.Reader
+	resource kinds.Resource
+	last     listing // the last complete one
+}
 
-	ctx, ledger := coverage.Track(ctx)
-	name := resource.GVR.GroupResource().String()
-
-	previous := t.listings[name]
-	current := listing{at: t.sources.Hub.Now(), objects: map[types.UID]listedObject{}}
+func (s *listedSource) changes(ctx context.Context, r request) error {
+	resource, previous := s.resource, s.last
+	current := listing{at: s.reader.Now(), objects: map[types.UID]listedObject{}}
 	conclusive := true
 
-	for _, namespace := range t.scope.namespacesOf(resource) {
+	for _, namespace := range r.scope.namespacesOf(resource) {
 		var workloads []*unstructured.Unstructured
 
 		query := watchers.Query{GVR: resource.GVR, Namespace: namespace}
-		read := t.sources.Hub.List(ctx, query, watchers.AsMetadata(func(meta *unstructured.Unstructured) {
-			if !t.scope.mayHave(resource, meta.GetNamespace(), meta.GetName()) {
+		read := s.reader.List(ctx, query, watchers.AsMetadata(func(meta *unstructured.Unstructured) {
+			if !r.scope.mayHave(resource, meta.GetNamespace(), meta.GetName()) {
 				return
 			}
 
@@ -63,30 +64,27 @@ func (t *Tracker) sweepResource(ctx context.Context, resource kinds.Resource) {
 				return
 			}
 
-			t.add(metadataEntries(resource, meta, t.oldestWanted(false))...)
+			r.add(metadataEntries(resource, meta, r.since(false))...)
 			if isWorkload(objectOf(resource, meta).ObjectName) {
 				workloads = append(workloads, withoutAnnotations(meta))
 			}
 		}))
 
 		conclusive = conclusive && read.Conclusive()
-		if !t.readRollouts(ctx, resource, namespace, workloads) {
+		if !s.readRollouts(ctx, r, namespace, workloads) {
 			forgetVersions(current, workloads)
 		}
 		if resource.GVR == kinds.Nodes() && read.Err == nil {
-			t.readNodeConditions(ctx)
+			s.readNodeConditions(ctx, r)
 		}
 	}
 
-	if context.Cause(ctx) == context.Canceled {
-		return
+	if conclusive && ctx.Err() == nil {
+		s.addDisappearances(r, current)
+		s.last = current
 	}
 
-	if conclusive {
-		t.addDisappearances(resource, previous, current)
-		t.listings[name] = current
-	}
-	t.setGaps(name, ledger.Gaps())
+	return nil
 }
 
 // withoutAnnotations saves memory, because an annotation may hold a whole manifest.
@@ -104,26 +102,28 @@ func forgetVersions(l listing, objects []*unstructured.Unstructured) {
 	}
 }
 
-func (t *Tracker) addDisappearances(resource kinds.Resource, previous, current listing) {
+func (s *listedSource) addDisappearances(r request, current listing) {
+	resource, previous := s.resource, s.last
+
 	for uid, listed := range previous.objects {
 		_, exists := current.objects[uid]
 		_, _, isHelm := helmRevisionOf(resource, listed.namespace, listed.name)
 
 		if !exists && !listed.routine && !isHelm {
 			object := objectNamed(resource, listed.namespace, listed.name, string(uid))
-			t.add(disappearanceEntry(object, previous.at, t.sources.Hub.Now()))
+			r.add(disappearanceEntry(object, previous.at, s.reader.Now()))
 		}
 	}
 }
 
 // readRollouts adds the rollouts of workloads that have changed, and reports whether it could read them.
-func (t *Tracker) readRollouts(ctx context.Context, resource kinds.Resource, namespace string, workloads []*unstructured.Unstructured) bool {
+func (s *listedSource) readRollouts(ctx context.Context, r request, namespace string, workloads []*unstructured.Unstructured) bool {
 	if len(workloads) == 0 {
 		return true
 	}
 
 	kind, gvr := "ControllerRevision", watchers.GVR("apps", "v1", "controllerrevisions")
-	if resource.GVR == kinds.Deployments() {
+	if s.resource.GVR == kinds.Deployments() {
 		kind, gvr = "ReplicaSet", kinds.ReplicaSets()
 	}
 
@@ -138,7 +138,7 @@ func (t *Tracker) readRollouts(ctx context.Context, resource kinds.Resource, nam
 	}
 
 	query := watchers.Query{GVR: gvr, Namespace: namespace}
-	read := t.sources.Hub.List(ctx, query, watchers.AsObjects(func(o *unstructured.Unstructured) {
+	read := s.reader.List(ctx, query, watchers.AsObjects(func(o *unstructured.Unstructured) {
 		owner := metav1.GetControllerOfNoCopy(o)
 		if owner == nil || byOwner[owner.UID] == nil {
 			return
@@ -152,19 +152,19 @@ func (t *Tracker) readRollouts(ctx context.Context, resource kinds.Resource, nam
 		return false
 	}
 
-	events := t.scalingEventsByOwner(ctx, namespace)
+	events := s.scalingEventsByOwner(ctx, namespace)
 	for _, workload := range workloads {
 		kept := byOwner[workload.GetUID()]
-		t.add(kept.rolloutEntries(resource, workload, events[string(workload.GetUID())], t.isNew)...)
+		r.add(kept.rolloutEntries(s.resource, workload, events[string(workload.GetUID())], r.isNew)...)
 	}
 
 	return read.Err == nil
 }
 
 // scalingEventsByOwner returns the events that date rollbacks, newest first, by the UID of their Deployment.
-func (t *Tracker) scalingEventsByOwner(ctx context.Context, namespace string) map[string][]*kinds.EventRow {
+func (s *listedSource) scalingEventsByOwner(ctx context.Context, namespace string) map[string][]*kinds.EventRow {
 	query := watchers.Query{GVR: kinds.Events(), Namespace: namespace, From: watchers.FromOpenWatch}
-	events, _ := watchers.ListRows[*kinds.EventRow](coverage.Untracked(ctx), t.sources.Hub, query) // readEvents reports the gap
+	events, _ := watchers.ListRows[*kinds.EventRow](coverage.Untracked(ctx), s.reader, query) // eventSource reports the gap
 
 	events = slices.DeleteFunc(events, func(event *kinds.EventRow) bool { return event.Reason != "ScalingReplicaSet" })
 	slices.SortFunc(events, func(a, b *kinds.EventRow) int { return b.Last.Compare(a.Last) })
@@ -177,8 +177,8 @@ func (t *Tracker) scalingEventsByOwner(ctx context.Context, namespace string) ma
 	return byOwner
 }
 
-func (t *Tracker) readNodeConditions(ctx context.Context) {
-	t.sources.Hub.List(ctx, watchers.Query{GVR: kinds.Nodes()}, watchers.AsTyped("Node", nodeCut, func(o watchers.Object) {
-		t.add(conditionEntries(o.(*corev1.Node), nil)...)
+func (s *listedSource) readNodeConditions(ctx context.Context, r request) {
+	s.reader.List(ctx, watchers.Query{GVR: kinds.Nodes()}, watchers.AsTyped("Node", nodeCut, func(o watchers.Object) {
+		r.add(conditionEntries(o.(*corev1.Node), nil)...)
 	}))
 }

@@ -8,7 +8,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"fathom/internal/coverage"
 	"fathom/watchers/kinds"
 )
 
@@ -25,25 +24,23 @@ type JournalRecord struct {
 	Failed          bool // also if the outcome is unknown
 }
 
-func (t *Tracker) readJournal(ctx context.Context) {
-	if t.sources.Journal == nil {
-		return
+// journalSource has the actions that were run with fathom.
+type journalSource struct {
+	withoutReach
+	records func(context.Context) ([]JournalRecord, error) // may be nil
+}
+
+func (s journalSource) changes(ctx context.Context, r request) error {
+	if s.records == nil {
+		return nil
 	}
 
-	records, err := t.sources.Journal(ctx)
-	if ctx.Err() != nil {
-		return
-	}
-
-	var gaps []coverage.Gap
-	if err != nil {
-		gaps = append(gaps, coverage.Gap{Resource: "journal records", Level: coverage.Failed, Why: err.Error()})
-	}
-	t.setGaps("journal", gaps)
-
+	records, err := s.records(ctx)
 	for _, record := range records {
-		t.add(journalEntry(t.served.resourceOf(record.Resource), record))
+		r.add(journalEntry(r.served.resourceOf(record.Resource), record))
 	}
+
+	return err
 }
 
 var etcdKinds = map[string]string{"members": "etcd member", "keys": "etcd key", "leases": "etcd lease"}

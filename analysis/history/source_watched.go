@@ -8,55 +8,60 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"fathom/internal/coverage"
 	"fathom/watchers"
-	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
+	"fathom/watchers/versions"
 )
 
-// listWatched returns the rows of a watch, and records its gaps.
-func listWatched[R feed.Row](ctx context.Context, t *Tracker, query watchers.Query) []R {
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
-	defer cancel()
-
-	ctx, ledger := coverage.Track(ctx)
-	query.From = watchers.FromWatch
-	rows, read := watchers.ListRows[R](ctx, t.sources.Hub, query)
-
-	if context.Cause(ctx) != context.Canceled {
-		t.setGaps(read.Resource, ledger.Gaps())
-	}
-
-	return rows
+// podSource infers creations and restarts from the watched pods.
+type podSource struct {
+	withoutReach
+	reader watchers.Reader
+	seen   sets.Set[*kinds.PodRow] // a row is replaced when its pod changes
 }
 
-// readPods adds creations and restarts. A row is replaced when its pod changes, so the known ones are skipped.
-func (t *Tracker) readPods(ctx context.Context) {
-	if !t.scope.hasPods() {
-		return
+func (s *podSource) changes(ctx context.Context, r request) error {
+	if !r.scope.hasPods() {
+		return nil
 	}
 
-	pods := listWatched[*kinds.PodRow](ctx, t, watchers.Query{GVR: kinds.Pods(), Namespace: t.scope.namespace})
+	query := watchers.Query{GVR: kinds.Pods(), Namespace: r.scope.namespace, From: watchers.FromWatch}
+	pods, _ := watchers.ListRows[*kinds.PodRow](ctx, s.reader, query)
 	seen := make(sets.Set[*kinds.PodRow], len(pods))
 
 	for _, pod := range pods {
 		seen.Insert(pod)
-		if !t.seenPods.Has(pod) {
-			t.add(podStatusEntries(pod)...)
+		if !s.seen.Has(pod) {
+			r.add(podStatusEntries(pod)...)
 		}
 	}
 
-	t.seenPods = seen
+	s.seen = seen
+	return nil
 }
 
-// readEvents adds the changes that events report, and counts the warnings.
-func (t *Tracker) readEvents(ctx context.Context) {
-	namespace := t.scope.namespace
-	if t.scope.members != nil && namespace == "" {
+// eventSource has the changes that the watched events report.
+type eventSource struct {
+	withoutStates
+	reader watchers.Reader
+
+	seen     sets.Set[*kinds.EventRow]
+	oldest   time.Time
+	warnings []time.Time // sorted
+}
+
+func (s *eventSource) reach(string) reach {
+	return reach{Reach: versions.Reach{Since: s.oldest}, name: "events"}
+}
+
+func (s *eventSource) changes(ctx context.Context, r request) error {
+	namespace := r.scope.namespace
+	if r.scope.members != nil && namespace == "" {
 		namespace = "default" // where the events of cluster-scoped objects are
 	}
 
-	events := listWatched[*kinds.EventRow](ctx, t, watchers.Query{GVR: kinds.Events(), Namespace: namespace})
+	query := watchers.Query{GVR: kinds.Events(), Namespace: namespace, From: watchers.FromWatch}
+	events, _ := watchers.ListRows[*kinds.EventRow](ctx, s.reader, query)
 	seen := make(sets.Set[*kinds.EventRow], len(events))
 
 	var warnings []time.Time
@@ -64,8 +69,8 @@ func (t *Tracker) readEvents(ctx context.Context) {
 
 	for _, event := range events {
 		seen.Insert(event)
-		if !t.seenEvents.Has(event) {
-			t.add(eventEntries(event)...)
+		if !s.seen.Has(event) {
+			r.add(eventEntries(event)...)
 		}
 
 		// An event expires some time after its last repeat, so its first time says nothing about the others.
@@ -73,7 +78,7 @@ func (t *Tracker) readEvents(ctx context.Context) {
 			oldest = event.Last
 		}
 
-		if event.Type == "Warning" && t.scope.concerns(event.About) {
+		if event.Type == "Warning" && r.scope.concerns(event.About) {
 			warnings = append(warnings, event.Last)
 			if event.First.Before(event.Last) {
 				warnings = append(warnings, event.First)
@@ -81,16 +86,10 @@ func (t *Tracker) readEvents(ctx context.Context) {
 		}
 	}
 
-	t.seenEvents = seen
 	slices.SortFunc(warnings, time.Time.Compare)
+	s.seen, s.oldest, s.warnings = seen, oldest, warnings
 
-	t.update(func(s *findings) bool {
-		changed := !s.eventsSince.Equal(oldest) || !slices.EqualFunc(s.warnings, warnings, time.Time.Equal)
-		s.warnings = warnings
-		s.eventsSince = oldest
-
-		return changed
-	})
+	return nil
 }
 
 // concerns reports whether an event about an object counts. Its pod may be gone, so the owner is told by the name.
