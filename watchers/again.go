@@ -26,6 +26,10 @@ func (h *Hub) KeepFields(of func(schema.GroupResource) []string) {
 // ReadAgain reads all lists anew. Call it when the API server is that of another cluster: a watch would continue from a
 // version that means nothing there, and rows of the old cluster would stay.
 func (h *Hub) ReadAgain() {
+	if h.api != nil {
+		h.api.refusals.forget()
+		h.api.discovery.keep(nil)
+	}
 	for _, s := range h.list() {
 		s.again()
 	}

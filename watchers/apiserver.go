@@ -19,6 +19,7 @@ import (
 	"fathom/cluster"
 	"fathom/watchers/batched"
 	"fathom/watchers/encoded"
+	"fathom/watchers/kinds"
 )
 
 // apiServer is the [Origin] of objects that an API server serves.
@@ -31,13 +32,18 @@ type apiServer struct {
 	raw   *rest.RESTClient // for answers that are decoded in this package
 	beat  *heartbeat
 	heard heard // when the server last sent anything
+
+	line      line
+	scheduler *scheduler
+	refusals  refusals
+	discovery discovery
 }
 
 // newAPIServer prepares the clients without sending anything. The configuration keeps its guard; only the dialer, the
 // content type and the rate limit change. There is no client-side rate limit, because the server has API priority and
 // fairness.
 func newAPIServer(h *Hub, cfg *rest.Config) (*apiServer, error) {
-	a := &apiServer{hub: h}
+	a := &apiServer{hub: h, scheduler: newScheduler(), refusals: refusals{reviewer: h.opt.Reviewer}}
 	a.beat = &heartbeat{api: a}
 	c := rest.CopyConfig(cfg)
 	dial := c.Dial
@@ -47,7 +53,7 @@ func newAPIServer(h *Hub, cfg *rest.Config) (*apiServer, error) {
 	a.conns = connrotation.NewDialer(connrotation.DialFunc(batched.Dial(dial)))
 	c.Dial = a.conns.DialContext
 	c.QPS, c.Timeout, c.RateLimiter = -1, 0, nil
-	c.Wrap(func(rt http.RoundTripper) http.RoundTripper { return &tapped{next: rt} })
+	c.Wrap(func(rt http.RoundTripper) http.RoundTripper { return &tapped{next: rt, line: &a.line} })
 	c.WarningHandler = rest.NoWarnings{} // the default handler writes to the screen
 	client, err := h.opt.Client(c)
 	if err != nil {
@@ -75,12 +81,21 @@ func (a *apiServer) cached() bool { return a.beat.health().Sick }
 
 // Get implements Origin.
 func (a *apiServer) Get(ctx context.Context, gvr schema.GroupVersionResource, namespace, name string) ([]byte, error) {
+	access := accessTo("get", gvr, namespace, name)
+	if gvr == kinds.Namespaces() { // a RoleBinding can allow to read its own
+		access.Namespace = name
+	}
+	if err := a.refusals.check(ctx, access, a.reviewAge(ctx)); err != nil {
+		return nil, err
+	}
+
 	req := a.at(gvr, namespace).Name(name)
 	if a.cached() {
 		req.Param("resourceVersion", fromCache)
 	}
 	res := req.Do(ctx)
 	if err := res.Error(); err != nil { // in the server's words
+		a.refusals.note(access, err)
 		return nil, err
 	}
 	return res.Raw()
@@ -117,8 +132,13 @@ func (a *apiServer) List(ctx context.Context, opt ListOptions) (Page, error) {
 
 // listPage takes the resource, the namespace and the form from opt, and everything else from params.
 func (a *apiServer) listPage(ctx context.Context, opt ListOptions, params *metav1.ListOptions) (page Page, err error) {
-	body, err := a.at(opt.GVR, opt.Namespace).SetHeader("Accept", acceptFor(opt.GVR, opt.Form)).
-		SpecificallyVersionedParams(params, scheme.ParameterCodec, schema.GroupVersion{Version: "v1"}).Stream(ctx)
+	req := a.at(opt.GVR, opt.Namespace).SetHeader("Accept", acceptFor(opt.GVR, opt.Form)).
+		SpecificallyVersionedParams(params, scheme.ParameterCodec, schema.GroupVersion{Version: "v1"})
+	if isInBackground(ctx) { // the scheduler has to see a 429
+		req.MaxRetries(0)
+	}
+
+	body, err := a.stream(ctx, req, accessTo("list", opt.GVR, opt.Namespace, onlyName(opt.Fields)), a.reviewAge(ctx))
 	if err != nil {
 		return page, err
 	}
@@ -139,9 +159,4 @@ func (a *apiServer) listPage(ctx context.Context, opt ListOptions, params *metav
 	}
 	page.ListMeta, page.Kind = w.Metadata, strings.TrimSuffix(w.Kind, "List")
 	return page, nil
-}
-
-// Resources implements Origin.
-func (a *apiServer) Resources(ctx context.Context) (*cluster.Resources, error) {
-	return cluster.Discover(ctx, a.rest)
 }

@@ -28,8 +28,10 @@ func (h *Hub) Namespaces(ctx context.Context) []string {
 
 type unaskedKey struct{}
 
-// Unasked marks reads that fathom begins by itself, for an analysis.
-func Unasked(ctx context.Context) context.Context { return context.WithValue(ctx, unaskedKey{}, true) }
+// Unasked marks reads that fathom begins by itself, for an analysis. They are also [InBackground].
+func Unasked(ctx context.Context) context.Context {
+	return context.WithValue(InBackground(ctx), unaskedKey{}, true)
+}
 
 // IsUnasked reports whether a context was marked by [Unasked].
 func IsUnasked(ctx context.Context) bool { return ctx.Value(unaskedKey{}) != nil }
@@ -89,9 +91,19 @@ func (h *Hub) pages(ctx context.Context, opt ListOptions, namespace string, paus
 
 // page reads one page. An aggregated API server that never answers must not keep other kinds waiting.
 func (h *Hub) page(ctx context.Context, opt ListOptions) (Page, error) {
-	ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
-	defer cancel()
-	return read(ctx, h, func(ctx context.Context, o Origin) (Page, error) { return o.List(ctx, opt) })
+	return read(ctx, h, func(ctx context.Context, o Origin) (Page, error) {
+		request := func() (Page, error) {
+			ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
+			defer cancel()
+
+			return o.List(ctx, opt)
+		}
+
+		if api, isAPI := o.(*apiServer); isAPI && isInBackground(ctx) {
+			return api.scheduler.list(ctx, request)
+		}
+		return request()
+	})
 }
 
 // firstPage reads and decodes up to opt.Limit objects; a server may send them in several short pages. more is how many

@@ -164,8 +164,11 @@ func (h *Hub) Mounts() *mounts.Store { return &h.mounts }
 // Group returns a new owner for goroutines that end with the hub at the latest.
 func (h *Hub) Group() *run.Group { return h.g.Child() }
 
-// Kick makes all sources that are waiting to retry do so now.
+// Kick makes all sources that are waiting to retry do so now, and forgets what was forbidden.
 func (h *Hub) Kick() {
+	if h.api != nil {
+		h.api.refusals.forget()
+	}
 	for _, s := range h.list() {
 		s.kick()
 	}

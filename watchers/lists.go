@@ -121,7 +121,7 @@ func (r *reflector) fetch(ctx context.Context, opt *metav1.ListOptions) (page, e
 
 // page reads objects in protobuf or JSON, or a Table, and turns them into rows one by one.
 func (r *reflector) page(ctx context.Context, opt *metav1.ListOptions) (pg page, err error) {
-	body, err := r.request(opt).Stream(ctx)
+	body, err := r.send(ctx, "list", opt)
 	if err != nil {
 		return pg, err
 	}

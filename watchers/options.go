@@ -42,6 +42,10 @@ type Options struct {
 	// Client creates the HTTP client for a configuration, such as cluster.Kube.ClientFor. Default: rest.HTTPClientFor,
 	// which does not support credential plugins.
 	Client func(*rest.Config) (*http.Client, error)
+	// Reviewer is asked before further requests once one was forbidden. It may be nil.
+	Reviewer Reviewer
+	// DistantFrom is the round trip from which on lists are read compressed, and not streamed. Default: never.
+	DistantFrom time.Duration
 	// Deleted is called with each deletion in an open list, from any goroutine. It may be nil.
 	Deleted func(Deletion)
 	// Saved is the time of the objects if they are a state of the past.

@@ -30,30 +30,44 @@ func (h *Hub) RawAPI() *RawAPI {
 
 // List is always a consistent read, also while only the API server's cache could answer.
 func (a *RawAPI) List(ctx context.Context, opt ListOptions) (Page, error) {
-	return a.listPage(ctx, opt, &metav1.ListOptions{FieldSelector: opt.Fields, Limit: opt.Limit, Continue: opt.Continue})
+	done, err := a.scheduler.admit(ctx)
+	if err != nil {
+		return Page{}, err
+	}
+
+	page, err := a.listPage(ctx, opt, &metav1.ListOptions{FieldSelector: opt.Fields, Limit: opt.Limit, Continue: opt.Continue})
+	done(err)
+
+	return page, err
 }
 
 // Watch passes on the events after a resourceVersion, with bookmarks. An object is only valid during the call of take.
 // It returns nil if the watch was open and has ended, so that another can go on from the last event.
 func (a *RawAPI) Watch(ctx context.Context, opt ListOptions, version string, take func(watch.EventType, []byte) error) error {
+	opt.Fields = ""
+	return a.watch(ctx, opt, version, a.hub.opt.Silence, take)
+}
+
+func (a *apiServer) watch(ctx context.Context, opt ListOptions, version string, silence time.Duration, take func(watch.EventType, []byte) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 
 	ctx, tap := a.withTap(ctx)
 	params := metav1.ListOptions{
-		Watch: true, ResourceVersion: version, AllowWatchBookmarks: true,
+		Watch: true, ResourceVersion: version, AllowWatchBookmarks: true, LabelSelector: opt.Labels, FieldSelector: opt.Fields,
 		TimeoutSeconds: new(int64(300 + rand.IntN(300))),
 	}
 
 	opened := a.guard(tap, watchOpens, func() { cancel(context.DeadlineExceeded) })
-	body, err := a.at(opt.GVR, opt.Namespace).MaxRetries(0).
+	req := a.at(opt.GVR, opt.Namespace).MaxRetries(0).
 		SetHeader("Accept", strings.ReplaceAll(acceptFor(opt.GVR, opt.Form), "MetadataList", "Metadata")).
-		SpecificallyVersionedParams(&params, scheme.ParameterCodec, schema.GroupVersion{Version: "v1"}).Stream(ctx)
+		SpecificallyVersionedParams(&params, scheme.ParameterCodec, schema.GroupVersion{Version: "v1"})
+	body, err := a.stream(ctx, req, accessTo("watch", opt.GVR, opt.Namespace, onlyName(opt.Fields)), a.reviewAge(ctx))
 	if opened(); err != nil {
 		return because(ctx, err)
 	}
 	defer body.Close()
-	defer a.guard(tap, a.hub.opt.Silence, func() { cancel(errSilent) })()
+	defer a.guard(tap, silence, func() { cancel(errSilent) })()
 
 	err = readEvents(body, func(kind watch.EventType, obj []byte) error {
 		if kind == watch.Error {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"time"
 
@@ -58,7 +59,7 @@ func (r *reflector) objects() bool { return r.part.src.kind != nil }
 func (r *reflector) follow(ctx context.Context) error {
 	for {
 		if r.version == "" {
-			if r.unstream || r.paged || !r.objects() || r.api.cached() {
+			if r.unstream || r.paged || !r.objects() || r.api.cached() || r.api.isDistant(ctx) {
 				if err := r.list(ctx); err != nil || r.version == "" {
 					return err
 				}
@@ -140,7 +141,7 @@ func (r *reflector) watch(ctx context.Context) (n int, lasted bool, err error) {
 	} else {
 		expect(o.Silence, errSilent)
 	}
-	body, err := r.request(&opt).Stream(ctx)
+	body, err := r.send(ctx, "watch", &opt)
 	if err != nil {
 		return 0, false, because(ctx, err)
 	}
@@ -241,6 +242,15 @@ const (
 	acceptObjects = "application/vnd.kubernetes.protobuf,application/json"
 	acceptTable   = "application/json;as=Table;v=v1;g=meta.k8s.io,application/json"
 )
+
+func (r *reflector) send(ctx context.Context, verb string, opt *metav1.ListOptions) (io.ReadCloser, error) {
+	if r.part != r.part.src.main { // the namespace is fathom's own guess
+		ctx = InBackground(ctx)
+	}
+
+	access := accessTo(verb, r.key.GVR, r.key.Namespace, cmp.Or(r.key.Name, onlyName(r.key.Fields)))
+	return r.api.stream(ctx, r.request(opt), access, r.api.hub.opt.DeniedRetry)
+}
 
 // request starts a list or watch request. Without MaxRetries(0), client-go would retry up to ten times after a 429
 // without telling anybody.

@@ -60,11 +60,14 @@ func (t *tap) hear(good bool) {
 func (t *tap) last() time.Time { return epoch.Add(time.Duration(t.heard.Load())) }
 
 // tapped is the transport to an API server.
-type tapped struct{ next http.RoundTripper }
+type tapped struct {
+	next http.RoundTripper
+	line *line
+}
 
 // RoundTrip implements http.RoundTripper.
 func (r *tapped) RoundTrip(req *http.Request) (*http.Response, error) {
-	res, err := r.next.RoundTrip(req)
+	res, err := r.next.RoundTrip(r.line.measured(req))
 	t, ok := req.Context().Value(tapKey{}).(*tap)
 	if err != nil || !ok {
 		return res, err

@@ -117,7 +117,7 @@ func gather(ctx context.Context, t Target, o Options) (*evidence, error) {
 	if !t.isLive() {
 		e.Host, e.Backups = nil, nil
 	}
-	if !o.Secrets {
+	if ctx = watchers.InBackground(ctx); !o.Secrets {
 		ctx = watchers.Unasked(ctx)
 	}
 	var err error

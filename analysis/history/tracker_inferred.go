@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"fathom/internal/coverage"
+	"fathom/internal/run"
+	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
 
@@ -85,11 +87,7 @@ func (t *Tracker) followLists(ctx context.Context) {
 		full := !start.Before(nextFullSweep)
 		t.readJournal(ctx)
 
-		for _, resource := range t.served.all {
-			if isSwept(resource) && ctx.Err() == nil && (full || isCommon(resource)) && t.needsSweep(resource) {
-				t.sweepResource(ctx, resource)
-			}
-		}
+		t.sweepDue(watchers.InBackground(ctx), full)
 		t.finish(ctx, readingObjects)
 
 		pause := pauseAfter(start, commonInterval)
@@ -102,6 +100,15 @@ func (t *Tracker) followLists(ctx context.Context) {
 			return
 		}
 	}
+}
+
+func (t *Tracker) sweepDue(ctx context.Context, full bool) {
+	due := slices.DeleteFunc(slices.Clone(t.served.all), func(resource kinds.Resource) bool {
+		hasTurn := full || isCommon(resource)
+		return !isSwept(resource) || !hasTurn || !t.needsSweep(resource)
+	})
+
+	run.Each(ctx, t.sources.Hub.Group(), t.sources.Hub.ListsAtOnce(), due, func(resource kinds.Resource) { t.sweepResource(ctx, resource) })
 }
 
 func (t *Tracker) needsSweep(resource kinds.Resource) bool {

@@ -167,6 +167,9 @@ func openFirstState(ctx context.Context, env *views.Env, from Source) (_ *views.
 
 func (s Source) isSaved() bool { return stored.IsSaved(s.Name, s.Revision) }
 
+// distantFrom is more than a round trip within a data centre, where bandwidth is cheaper than the API server's CPU.
+const distantFrom = 25 * time.Millisecond
+
 // wireObjects gives an environment its hub, unless there is nothing to take objects from.
 func wireObjects(env *views.Env, from Source) (err error) {
 	c := env.Cluster
@@ -180,6 +183,7 @@ func wireObjects(env *views.Env, from Source) (err error) {
 	var config *rest.Config
 	if k := c.Kube(); k != nil {
 		config, opt.Client = k.Config(), k.ClientFor
+		opt.Reviewer, opt.DistantFrom = k, distantFrom
 	} else if !from.Always && from.At == "" && (from.Name == "" || from.Name == stored.API) {
 		return nil
 	}
