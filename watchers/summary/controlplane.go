@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -94,7 +95,7 @@ type ControlPlane struct {
 	g   *run.Group
 }
 
-// pollControlPlane is the polling interval, and controlPlaneTimeout the timeout of a health check.
+// pollControlPlane is the shortest polling interval, and controlPlaneTimeout the timeout of a health check.
 const (
 	pollControlPlane    = 2 * time.Second
 	controlPlaneTimeout = 2 * time.Second
@@ -118,18 +119,18 @@ func OpenControlPlane(h *watchers.Hub) *ControlPlane {
 		first.Livez = Probe{At: now, Err: "not probed: the source is not an API server"}
 		first.Readyz = first.Livez
 	default:
-		c.poll("livez", func(ctx context.Context) {
+		c.poll("livez", c.restByDistance, func(ctx context.Context) {
 			p := c.probe(ctx, "/livez")
 			c.publish(func(s *ControlPlaneSnapshot) { s.Livez = p.after(s.Livez) })
 		})
-		c.poll("readyz", func(ctx context.Context) {
+		c.poll("readyz", c.restByDistance, func(ctx context.Context) {
 			p := c.probe(ctx, "/readyz")
 			c.publish(func(s *ControlPlaneSnapshot) { s.Readyz = p.after(s.Readyz) })
 		})
-		c.poll("version", c.version)
+		c.poll("version", c.restOfVersion, c.version)
 	}
 	for i, l := range first.Leases {
-		c.poll("lease "+l.Name, func(ctx context.Context) { c.lease(ctx, i) })
+		c.poll("lease "+l.Name, c.restByDistance, func(ctx context.Context) { c.lease(ctx, i) })
 	}
 	return c
 }
@@ -140,13 +141,41 @@ func (c *ControlPlane) Snapshot() *ControlPlaneSnapshot { return c.cur.Load() }
 // Close stops the pollers.
 func (c *ControlPlane) Close() { c.g.Cancel() }
 
-func (c *ControlPlane) poll(name string, ask func(context.Context)) {
+func (c *ControlPlane) poll(name string, rest func() time.Duration, ask func(context.Context)) {
 	c.g.Go(name, func(ctx context.Context) {
 		for ctx.Err() == nil {
 			ask(ctx)
-			run.Sleep(ctx, pollControlPlane, nil)
+
+			asked := time.Now()
+			for run.Sleep(ctx, pollControlPlane, nil) && time.Since(asked) < rest() && c.isHealthy() {
+			}
 		}
 	})
+}
+
+// restByDistance asks a distant control plane less often while it is healthy. The heartbeat still notices an outage at once.
+func (c *ControlPlane) restByDistance() time.Duration {
+	const roundTrips, longest = 200, 30 * time.Second
+
+	return min(roundTrips*c.hub.RoundTrip(), longest)
+}
+
+// restOfVersion is long, because a new version needs a restart, which the heartbeat sees unless a load balancer hides it.
+func (c *ControlPlane) restOfVersion() time.Duration {
+	if c.cur.Load().Version == "" {
+		return c.restByDistance()
+	}
+
+	return 2 * time.Minute
+}
+
+// isHealthy does not count what is forbidden or absent, since asking more often would not change that.
+func (c *ControlPlane) isHealthy() bool {
+	s := c.cur.Load()
+	fails := func(p Probe) bool { return p.Code == 0 || p.Code >= http.StatusInternalServerError }
+	isDoubtful := func(l Lease) bool { return l.Found && (l.Err != "" || l.Expired()) }
+
+	return !c.hub.APIHealth().Down && !fails(s.Livez) && !fails(s.Readyz) && !slices.ContainsFunc(s.Leases, isDoubtful)
 }
 
 func (c *ControlPlane) publish(change func(*ControlPlaneSnapshot)) {
