@@ -56,7 +56,7 @@ it listens on the loopback address and keeps its files in one directory; when
 		return usageError{fmt.Errorf("%w; see `%s --help`", err, cmd.CommandPath())}
 	})
 	root.CompletionOptions.HiddenDefaultCmd = true
-	root.AddCommand(a.up(), a.down(), a.status(), a.wait(), a.env(), a.leader(), a.load(), a.churn(), a.count(), a.kubectl())
+	root.AddCommand(a.up(), a.down(), a.status(), a.wait(), a.env(), a.leader(), a.load(), a.distant(), a.churn(), a.count(), a.kubectl())
 	root.AddCommand(a.faults()...)
 	for _, c := range root.Commands() {
 		c.Args = asUsage(c.Args)

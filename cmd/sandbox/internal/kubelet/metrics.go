@@ -1,10 +1,12 @@
 package kubelet
 
 import (
+	"compress/gzip"
 	"encoding/json"
 	"hash/fnv"
 	"math"
 	"net/http"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -64,7 +66,18 @@ func (s *Server) podMetrics(w http.ResponseWriter, r *http.Request) {
 			out.Items = append(out.Items, m)
 		}
 	}
-	answer(w, out, nil)
+
+	// metrics-server is a generic API server, which compresses a response of over 128 KB. That is about 200 pods.
+	if len(out.Items) < 200 || !strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
+		answer(w, out, nil)
+		return
+	}
+
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("Content-Encoding", "gzip")
+	compressed, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
+	defer compressed.Close()
+	_ = json.NewEncoder(compressed).Encode(out)
 }
 
 // nodeMetrics adds what the system itself takes to the usage of a node's pods.
