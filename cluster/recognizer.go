@@ -85,8 +85,14 @@ const (
 // after every change.
 func (c *Cluster) KeepRecognized(ctx context.Context, told func(*Recognition)) {
 	gen, retry, denials := uint64(0), recognizeRetry, 0
+	var askAgain time.Time // for kube-system, while that is forbidden and another namespace stands in for it
 	for {
-		r := c.Recognize(ctx)
+		var r *Recognition
+		if time.Now().Before(askAgain) {
+			r = c.recognizeByNear(ctx)
+		} else if r = c.Recognize(ctx); r.Kube.State == Withheld && r.Near.UID != "" && denials >= recognizeDoubt {
+			askAgain = time.Now().Add(2 * recognizeDenied)
+		}
 		if ctx.Err() != nil {
 			return
 		}
@@ -117,8 +123,12 @@ func (c *Cluster) KeepRecognized(ctx context.Context, told func(*Recognition)) {
 		default:
 			retry = recognizeRetry
 		}
+		due := time.Now().Add(next)
 		if !run.Sleep(ctx, pause, nil) || !run.Sleep(ctx, next-pause, c.recognizer.wake) {
 			return
+		}
+		if time.Now().Before(due) { // a refresh, or a new connection
+			askAgain = time.Time{}
 		}
 	}
 }
@@ -142,6 +152,17 @@ func (c *Cluster) RecognizeKube(ctx context.Context) *Recognition {
 			c.recognizeNear(ctx)
 		}
 	}
+	return c.Recognition()
+}
+
+// recognizeByNear is [Cluster.Recognize] without the request that is known to be forbidden.
+func (c *Cluster) recognizeByNear(ctx context.Context) *Recognition {
+	timed, cancel := context.WithTimeout(ctx, recognizeTimeout)
+	defer cancel()
+
+	c.recognizeNear(timed)
+	c.RecognizeEtcd(ctx)
+
 	return c.Recognition()
 }
 
