@@ -169,12 +169,14 @@ func (t *Keeper) Tidy() {
 	t.looked = t.last
 }
 
-// grown reports whether the heap holds noticeably more than after memory was last returned. While few rows change,
-// polling etcd and drawing ages add some MB a minute. While many change, returned memory would soon be needed again.
+// grown reports whether the heap holds noticeably more than after memory was last returned. Idle garbage takes minutes
+// to add that much. While many rows change, returned memory would soon be needed again.
 func (t *Keeper) grown() bool {
-	every, share, least := thriftEvery, uint64(64), uint64(1<<20)
+	const share, least = 8, 4 << 20
+
+	every := thriftEvery
 	if time.Since(t.busy) < thriftCalm {
-		every, share, least = 6*thriftEvery, 8, 4<<20
+		every *= 6
 	}
 	if time.Since(t.looked) < every {
 		return false

@@ -32,11 +32,11 @@ func TestThrift(t *testing.T) {
 	if th.Tidy(); n != 2 {
 		t.Error("a collection for nothing")
 	}
-	th.held, heap, th.looked = 80<<20, 82<<20, time.Time{}
+	th.held, heap, th.looked = 80<<20, 90<<20, time.Time{}
 	if th.Tidy(); n != 2 {
 		t.Error("a collection for a heap that has hardly grown")
 	}
-	heap = 84 << 20
+	heap = 96 << 20
 	if th.Tidy(); n != 2 {
 		t.Error("the heap was looked at again at once")
 	}
