@@ -78,7 +78,8 @@ func (t *Tracer) MayBeBlocked(ctx context.Context, from *corev1.Pod, name kinds.
 
 	way := c.tracer(client)
 	if host != s.ClusterIP {
-		if c.lookUp(client, host).service == nil {
+		// A search domain may lead through a namespace that was not read. A trace would know no more.
+		if reply := c.lookUp(client, host); reply.service == nil && reply.Code != Undecided {
 			return true
 		}
 		way.reachDNS()

@@ -27,10 +27,11 @@ type Tracer struct {
 	lists   lists
 	current *cluster // nil after a read
 
-	asked         sets.Set[queryKey]
-	allNamespaces bool
-	sampled       sets.Set[kinds.ObjectName] // Services with more pods than were read
-	enforcement   *netpol.Enforcement
+	asked          sets.Set[queryKey]
+	allNamespaces  bool
+	sampled        sets.Set[kinds.ObjectName] // Services with more pods than were read
+	hasManyProxies bool                       // more than one page, so each node's is read by itself
+	enforcement    *netpol.Enforcement
 
 	templates map[string][]backendWorkload // by namespace
 	estimates podIndex
@@ -155,8 +156,11 @@ func (t *Tracer) readSurroundings(ctx context.Context, from *pod) {
 		t.enforcement, t.current = new(netpol.ReadEnforcement(ctx, t.lists.Reader)), nil
 	}
 
-	proxy := watchers.Query{GVR: kinds.Pods(), Namespace: metav1.NamespaceSystem, Labels: "k8s-app=kube-proxy", Fields: "spec.nodeName=" + from.Node}
-	t.read(ctx, proxy)
+	proxies := watchers.Query{GVR: kinds.Pods(), Namespace: metav1.NamespaceSystem, Labels: "k8s-app=kube-proxy", FirstPage: true}
+	if t.hasManyProxies = t.read(ctx, proxies) || t.hasManyProxies; t.hasManyProxies {
+		proxies.Fields = "spec.nodeName=" + from.Node
+		t.read(ctx, proxies)
+	}
 }
 
 // findService returns the Service that a host stands for in a namespace, or nil.
