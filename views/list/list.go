@@ -253,10 +253,7 @@ func (p *Pane) show(s *feed.Snapshot) {
 		p.fitted = now
 		p.Table.Refit()
 	}
-	if s.Tag == p.filtered {
-		p.Table.Chosen()
-		p.filtered = ""
-	}
+	p.noteFiltered(s)
 	if s.Tag == fmt.Sprint(p.tag) && p.conditioned != nil {
 		if p.lacking = ""; s.Total > 0 && s.State.Phase == feed.Live {
 			p.lacking = p.conditioned.lacking()

@@ -185,3 +185,25 @@ func TestMoreColumnsTakeNoneAway(t *testing.T) {
 	has(80, "SERVICE ACCOUNT")
 	has(24, "NAME", "RESTARTS")
 }
+
+func TestFilterWhileLoadingSelectsItsFirstMatch(t *testing.T) {
+	rows := feed.NewStaticSource(nil)
+	rows.Set(feed.State{Phase: feed.Connecting}, nameRow("api"))
+
+	p, err := New(paneToSave(t).Env, pane.Ref{View: "names"}, Spec{Columns: []Column{NameColumn()}, Rows: rows.Open})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.Open()
+	defer p.Close()
+	p.Sync()
+
+	if err := p.SetFilter("web"); err != nil {
+		t.Fatal(err)
+	}
+	rows.Set(feed.State{Phase: feed.Live}, nameRow("api"), nameRow("web"))
+
+	if p.Sync(); p.Row() != nameRow("web") || p.Gone() != "" {
+		t.Errorf("the cursor is on %v: %s", p.Row(), p.Gone())
+	}
+}

@@ -347,3 +347,16 @@ func searchable(f filter.Filter, all []Column) []Column {
 		return c.Unsearched || whole && c.Alphabet != "" && strings.Trim(f.Substr, c.Alphabet) != ""
 	})
 }
+
+// noteFiltered keeps the rows that a new filter hides from counting as gone.
+func (p *Pane) noteFiltered(s *feed.Snapshot) {
+	hasFilter := s.Tag == p.filtered || p.filtered != "" && s.Tag == fmt.Sprint(p.tag) // a later query may have overtaken its own
+	if !hasFilter {
+		return
+	}
+
+	p.Table.Chosen()
+	if awaitsMatch := s.Len() == 0 && s.State.Loading(); !awaitsMatch {
+		p.filtered = ""
+	}
+}
