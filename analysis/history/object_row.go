@@ -103,7 +103,7 @@ func (c *Row) fold(older *Row) {
 	if c.sort != older.sort {
 		c.sort = "minor update"
 	}
-	if !slices.Contains(strings.Split(c.Manager, ", "), older.Manager) {
+	if older.Manager != "" && !slices.Contains(strings.Split(c.Manager, ", "), older.Manager) {
 		c.Manager = strings.TrimPrefix(c.Manager+", "+older.Manager, ", ")
 	}
 	if c.Base = older.Revision.Revision - 1; older.First {
