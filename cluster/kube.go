@@ -50,6 +50,7 @@ func newKube(cfg *rest.Config, g *guard.Guard, log io.Writer) (*Kube, error) {
 		return nil, err
 	}
 	cfg.Wrap(func(rt http.RoundTripper) http.RoundTripper { return g.Transport(rt, base) })
+	cfg.Wrap(func(rt http.RoundTripper) http.RoundTripper { return reporting{rt} })
 	k := &Kube{cfg: cfg, server: base, login: login, access: utilcache.NewLRUExpireCache(accessSize)}
 	if k.http, err = k.ClientFor(cfg); err != nil {
 		return nil, err

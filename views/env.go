@@ -12,8 +12,8 @@ import (
 	"fathom/actions/forward"
 	"fathom/actions/journal"
 	"fathom/analysis/airflow"
+	"fathom/analysis/diagnosis"
 	"fathom/analysis/history"
-	"fathom/analysis/incidents"
 	"fathom/analysis/outage"
 	"fathom/backup"
 	"fathom/cluster"
@@ -85,7 +85,7 @@ type Env struct {
 	Tasks     airflow.Seen
 	Inferred  history.Inferred
 	OpenLists history.OpenLists
-	Incidents incidents.Engine
+	diagnosis atomic.Pointer[diagnosis.Service]
 	APILoad   apimetrics.Monitor
 	meters    *metrics.Meters
 	metered   sync.Once
@@ -193,4 +193,13 @@ func (e *Env) Act(a actions.Action, input string, t actions.Target) tea.Msg {
 	}
 	out := e.run(conf)[0]
 	return pane.ToastMsg{Text: safe.String(out.Message), Bad: out.Status != actions.Done}
+}
+
+// Diagnosis returns the one diagnosis of the hub's objects.
+func (e *Env) Diagnosis() *diagnosis.Service {
+	if known := e.diagnosis.Load(); known == nil || known.Hub() != e.Hub {
+		e.diagnosis.CompareAndSwap(known, diagnosis.New(e.Hub, e.Source))
+	}
+
+	return e.diagnosis.Load()
 }

@@ -6,8 +6,10 @@ import (
 	"strings"
 
 	"fathom/actions"
+	"fathom/analysis/apps"
 	"fathom/analysis/history"
 	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // mostJournalRecords is as many as :journal shows.
@@ -17,6 +19,9 @@ const mostJournalRecords = 2000
 // nor the running etcd.
 func (e *Env) History() history.Sources {
 	sources := history.Sources{Hub: e.Hub, Chooser: e.Source, Keys: e.Cluster.Etcd()}
+	sources.PartsOfApp = func(ctx context.Context, namespace, name string) ([]kinds.ObjectName, error) {
+		return apps.PartsOf(ctx, e.Diagnosis(), namespace, name)
+	}
 	if e.Runner != nil { // a UID is the same object in any state
 		sources.JournalOf = e.Runner.Done
 	}

@@ -12,6 +12,7 @@ import (
 
 	"fathom/internal/coverage"
 	"fathom/internal/safe"
+	"fathom/internal/stall"
 	"fathom/ui/pane"
 	"fathom/watchers/feed"
 )
@@ -151,6 +152,9 @@ func (e *Env) Overdue(ctx context.Context) error {
 	what := "request"
 	if t, ok := ctx.Value(taskKey{}).(*task); ok && t.formatting.Load() {
 		what = "formatting the response"
+	}
+	if stall.IsWatched(e.Group.Context()) && e.Group.Context().Err() != nil { // the command's limit, and not the job's
+		return fmt.Errorf("%s %w", what, context.Cause(e.Group.Context()))
 	}
 	return fmt.Errorf("%s timed out after %v", what, e.patience().Round(time.Second))
 }

@@ -101,6 +101,9 @@ func Print(ctx context.Context, p pane.Pane, f Format, w io.Writer, columns ...s
 			if l, ok := p.(interface{ Printed(wide bool) Printed }); ok {
 				out = l.Printed(wide)
 			}
+			if p.State().Refining && len(out.Rows) > 0 && errors.Is(ctx.Err(), context.DeadlineExceeded) { // see [Warnings]
+				return incomplete(out, f, w, columns, failureOf(p))
+			}
 			return incomplete(out, f, w, columns, timeoutOf(p))
 		case <-tick.C:
 		}

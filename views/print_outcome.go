@@ -43,6 +43,9 @@ func Warnings(p pane.Pane) []string {
 	if state := p.State(); state.Partial || state.Phase == feed.Denied {
 		warnings = append(warnings, state.Why)
 	}
+	if state := p.State(); state.Refining {
+		warnings = append(warnings, "timed out while "+state.Doing+", so the output may lack verdicts or causes; increase --timeout")
+	}
 
 	return warnings
 }

@@ -3,6 +3,8 @@ package views
 import (
 	"context"
 
+	"fathom/internal/figure"
+	"fathom/internal/safe"
 	"fathom/ui/pane"
 )
 
@@ -24,10 +26,14 @@ func reportProgress(ctx context.Context, p pane.Pane, done bool) {
 	progressor, able := p.(Progressor)
 
 	switch {
-	case !wanted || !able:
+	case !wanted:
 	case done:
 		report("")
-	default:
+	case able:
 		report(progressor.Progress())
+	case p.State().Loaded > 0 && p.State().Loading():
+		report("loading: " + figure.Plural(p.State().Loaded, "object"))
+	default:
+		report(safe.String(p.State().Doing).String())
 	}
 }

@@ -60,12 +60,13 @@ func (h *Hub) awaitRows(ctx context.Context, key Key) ([]feed.Row, error) {
 	src := h.acquire(key)
 	defer h.release(src)
 
-	state := src.status.State()
-	for ; state.Loading(); state = src.status.State() {
-		if !run.Sleep(ctx, 20*time.Millisecond, nil) {
-			return nil, ctx.Err()
-		}
+	if !src.awaitList(ctx) {
+		return nil, ctx.Err()
 	}
+
+	readsOf(ctx).hold(key)
+	readsOf(ctx).listenTo(key.GVR, target{namespace: key.Namespace})
+	state := src.status.State()
 
 	var err error
 	switch level := state.Gap("").Level; {
@@ -79,7 +80,41 @@ func (h *Hub) awaitRows(ctx context.Context, key Key) ([]feed.Row, error) {
 		err = errors.New(state.Why)
 	}
 
+	if state.Phase == feed.Stale { // a watch may resume without a change
+		RerunIn(ctx, unreachedKept)
+	}
+
 	return src.store.All(), err
+}
+
+// awaitList returns false if ctx ends before the source has answered or failed.
+func (s *source) awaitList(ctx context.Context) bool {
+	defer readsOf(ctx).addWait(time.Now())
+
+	for s.status.State().Loading() {
+		if !run.Sleep(ctx, 20*time.Millisecond, nil) {
+			return false
+		}
+	}
+
+	return true
+}
+
+// OpenRows is [Hub.Watched], but a rule waits for a watch that is starting, rather than list the same objects beside it.
+func (h *Hub) OpenRows(ctx context.Context, gvr schema.GroupVersionResource, namespace string) (rows []feed.Row, watched bool) {
+	reads := readsOf(ctx)
+	if reads == nil {
+		return h.Watched(gvr, namespace)
+	}
+
+	if sources := h.sourcesOf(gvr, namespace); len(sources) > 0 && h.LiveStore(gvr, namespace) == nil {
+		src := h.acquire(sources[0].key)
+		defer h.release(src)
+		src.awaitList(ctx)
+	}
+
+	reads.listenTo(gvr, target{namespace: namespace})
+	return h.Watched(gvr, namespace)
 }
 
 // Listed returns the row of an object in a list that is open or was closed a moment ago, or nil.
@@ -113,7 +148,7 @@ func (h *Hub) LiveStore(gvr schema.GroupVersionResource, namespace string) *feed
 // sourcesOf returns the sources that have the rows of a resource in a namespace, those with the fewest others first.
 func (h *Hub) sourcesOf(gvr schema.GroupVersionResource, namespace string) []*source {
 	all := slices.DeleteFunc(h.list(), func(s *source) bool {
-		return s.key.GVR != gvr || s.key.Name != "" || s.key.Fields != "" || s.key.As != nil || !covers(s.key.Namespace, namespace)
+		return s.key.GVR != gvr || !s.key.hasAllRows() || !covers(s.key.Namespace, namespace)
 	})
 	slices.SortFunc(all, func(a, b *source) int { return cmp.Compare(a.store.Count(), b.store.Count()) })
 	return all

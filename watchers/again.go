@@ -30,6 +30,7 @@ func (h *Hub) ReadAgain() {
 		h.api.refusals.forget()
 		h.api.discovery.keep(nil)
 	}
+	h.Reread(schema.GroupResource{})
 	for _, s := range h.list() {
 		s.again()
 	}

@@ -45,6 +45,7 @@ type apiServer struct {
 func newAPIServer(h *Hub, cfg *rest.Config) (*apiServer, error) {
 	a := &apiServer{hub: h, scheduler: newScheduler(), refusals: refusals{reviewer: h.opt.Reviewer}}
 	a.beat = &heartbeat{api: a}
+	a.line.known = make(chan struct{})
 	c := rest.CopyConfig(cfg)
 	dial := c.Dial
 	if dial == nil {

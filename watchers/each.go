@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
 	"fathom/internal/run"
@@ -70,27 +71,39 @@ func each[T namespaced](ctx context.Context, h *Hub, opt ListOptions, decode dec
 
 // pages sends the pages of a list in one namespace, or in all.
 func (h *Hub) pages(ctx context.Context, opt ListOptions, namespace string, pause time.Duration, to chan<- Page) error {
-	for opt.Namespace = namespace; ; {
-		page, err := h.page(ctx, opt)
-		if err != nil {
-			return err
+	opt.Namespace = namespace
+	all := request{ListOptions: opt}
+	all.Limit = 0
+
+	list := func(emit func(Page) error) error {
+		for {
+			page, err := h.page(ctx, opt)
+			if err == nil {
+				err = emit(page)
+			}
+			if opt.Continue = page.Continue; err != nil || opt.Continue == "" {
+				return err
+			}
+			if !run.Sleep(ctx, pause, nil) {
+				return ctx.Err()
+			}
 		}
+	}
+
+	return h.cache.read(ctx, all, list, func(page Page) error {
 		select {
 		case to <- page:
+			return nil
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		if opt.Continue = page.Continue; opt.Continue == "" {
-			return nil
-		}
-		if !run.Sleep(ctx, pause, nil) {
-			return ctx.Err()
-		}
-	}
+	})
 }
 
 // page reads one page. An aggregated API server that never answers must not keep other kinds waiting.
 func (h *Hub) page(ctx context.Context, opt ListOptions) (Page, error) {
+	defer readsOf(ctx).addWait(time.Now())
+
 	return read(ctx, h, func(ctx context.Context, o Origin) (Page, error) {
 		request := func() (Page, error) {
 			ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
@@ -109,19 +122,29 @@ func (h *Hub) page(ctx context.Context, opt ListOptions) (Page, error) {
 // firstPage reads and decodes up to opt.Limit objects; a server may send them in several short pages. more is how many
 // objects follow, as far as the origin says.
 func firstPage[T any](ctx context.Context, h *Hub, opt ListOptions, maxPages int, decode decoder[T]) (objects []T, more int, err error) {
-	for pages := 1; ; pages++ {
-		page, err := h.page(ctx, opt)
-		if err == nil {
-			err = decode.page(page, opt, func(o T) { objects = append(objects, o) })
-		}
-		if err != nil || page.Continue == "" {
-			return objects, 0, err
-		}
+	list := func(emit func(Page) error) error {
+		for next, pages := opt, 1; ; pages++ {
+			page, err := h.page(ctx, next)
+			if err == nil {
+				err = emit(page)
+			}
 
-		opt.Continue = page.Continue
-		opt.Limit -= int64(len(page.Items))
-		if opt.Limit <= 0 || pages == maxPages {
-			return objects, int(ptr.Deref(page.RemainingItemCount, 1)), nil
+			next.Continue = page.Continue
+			next.Limit -= int64(len(page.Items))
+			if err != nil || page.Continue == "" || next.Limit <= 0 || pages == maxPages {
+				return err
+			}
 		}
 	}
+
+	var last metav1.ListMeta
+	err = h.cache.read(ctx, request{ListOptions: opt}, list, func(page Page) error {
+		last = page.ListMeta
+		return decode.page(page, opt, func(o T) { objects = append(objects, o) })
+	})
+	if err != nil || last.Continue == "" {
+		return objects, 0, err
+	}
+
+	return objects, int(ptr.Deref(last.RemainingItemCount, 1)), nil
 }

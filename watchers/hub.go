@@ -35,6 +35,7 @@ type Hub struct {
 	g      *run.Group
 	slots  slots  // limits how many lists run at once
 	spaces spaces // namespaces to read one by one if listing all of them is denied
+	cache  *cache
 	thrift *thrift.Keeper
 	mounts mounts.Store
 	whole  bool // see WholeCells
@@ -102,6 +103,8 @@ func (h *Hub) Paused() (resumed <-chan struct{}, paused bool) {
 func NewHubOf(g *run.Group, origin Origin, opt Options) *Hub {
 	h := &Hub{opt: opt.withDefaults(), g: g.Child(), sources: map[Key]*source{}}
 	h.using.Store(newUsing(origin))
+	h.cache = newCache(h)
+	h.spaces.turn = make(chan struct{}, 1)
 	h.thrift = h.opt.Thrift
 	h.slots.told = h.thrift.ListCounter()
 	h.g.Go("source janitor", h.janitor)
@@ -169,6 +172,7 @@ func (h *Hub) Kick() {
 	if h.api != nil {
 		h.api.refusals.forget()
 	}
+	h.Reread(schema.GroupResource{})
 	for _, s := range h.list() {
 		s.kick()
 	}
@@ -229,10 +233,12 @@ func (h *Hub) janitor(ctx context.Context) {
 			if src.refs == 0 && time.Since(src.idle) > h.opt.Grace {
 				src.stop()
 				delete(h.sources, key)
+				h.cache.changed(key.GVR.GroupResource(), nil) // those who have used its rows need another watch
 				h.thrift.Dropped(src.store.Count())
 			}
 		}
 		h.mu.Unlock()
+		h.cache.tidy()
 		h.thrift.Tidy()
 		for _, src := range h.list() {
 			src.each(func(s *status) { s.set(nil) })
@@ -281,6 +287,9 @@ type Key struct {
 
 // resource returns "pods" or "deployments.apps", the form that authorization errors use.
 func (k Key) resource() string { return k.GVR.GroupResource().String() }
+
+// hasAllRows reports whether a source has the usual row of every object in its namespaces.
+func (k Key) hasAllRows() bool { return k.Name == "" && k.Fields == "" && k.As == nil }
 
 // kindOf returns the declaration for the objects of a key, or nil if they have no typed rows.
 func (k Key) kindOf() *kinds.Kind {

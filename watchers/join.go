@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"sync/atomic"
-	"time"
 
 	"fathom/internal/coverage"
 	"fathom/internal/finding"
@@ -23,21 +22,24 @@ type Join struct {
 	// cannot be read. Row is called whenever any of these rows changes, never concurrently, and must not keep the
 	// slices. If it is nil, the row is that of the object.
 	Row func(r feed.Row, related [][]feed.Row) feed.Row
-	// Judge gives each row its verdict. It may be nil.
-	Judge Judge
+	// Verdicts gives each row its own. It may be nil.
+	Verdicts Verdicts
 }
 
-// Judge has the verdicts on the rows of a [Join]. Take and Verdict are never called concurrently.
-type Judge interface {
-	Keys() []Key // the sources that it needs
-	// Run does whatever else it needs until ctx ends, and calls changed when there is something new.
+// Verdicts are those of the diagnosis on the rows of a [Join].
+type Verdicts interface {
+	// Run keeps them current until ctx ends, and calls changed when there is something to take.
 	Run(ctx context.Context, changed func())
-	// Take takes over what has changed, and calls again with the objects that this may affect, named as by [NameOf]. all means that
-	// it may affect any; complete that everything that it needs has been read, or tried.
-	Take(in Inputs, again func(name string)) (all, complete bool)
-	Verdict(feed.Row) finding.Verdict
-	// Gaps returns what the verdicts lack, as of the last Take.
-	Gaps() []coverage.Gap
+	Take() VerdictNews
+	Of(feed.Row) finding.Verdict
+}
+
+// VerdictNews is what has happened to [Verdicts] since the last Take.
+type VerdictNews struct {
+	Affected []string // as by [NameOf]
+	All      bool     // any row may be affected
+	Complete bool     // everything that they need has been read, or tried
+	Gaps     []coverage.Gap
 }
 
 // Checking is what a list is doing while it has its rows, but not yet all that their cells and verdicts depend on.
@@ -62,22 +64,18 @@ func (h *Hub) Join(j Join, q feed.Query) *feed.Feed {
 		keys = append(keys, r.Key)
 	}
 	b := &joiner{Join: j, store: feed.NewStore()}
-	if j.Judge == nil {
+	if j.Verdicts == nil {
 		return h.computed(keys, b.store, q, b.build, nil)
 	}
-	return h.computed(append(keys, j.Judge.Keys()...), b.store, q, b.build, j.Judge.Run)
+	return h.computed(keys, b.store, q, b.build, j.Verdicts.Run)
 }
 
 // computed returns a feed of a store that build fills from some sources. build returns the state of the list. If beside
-// is not nil, build depends on more than the sources: it is also called every second, and when beside says so.
+// is not nil, build depends on more than the sources: it is also called when beside says so.
 func (h *Hub) computed(keys []Key, store *feed.Store, q feed.Query, build func(Inputs) feed.State, beside func(context.Context, func())) *feed.Feed {
-	var every time.Duration
-	if beside != nil {
-		every = time.Second
-	}
 	var state atomic.Pointer[feed.State]
 	state.Store(&feed.State{})
-	d := Derive(h, keys, every, func(in Inputs) *struct{} {
+	d := Derive(h, keys, 0, func(in Inputs) *struct{} {
 		st := build(in)
 		if was := state.Swap(&st); *was != st { // only now, so that a live list never lacks its rows
 			store.PokeAll()
@@ -138,18 +136,21 @@ func (b *joiner) build(in Inputs) feed.State {
 	}
 
 	worst, gaps := b.stateOfSources(in)
-	if b.Judge != nil {
-		all, complete := b.Judge.Take(in, func(name string) { changed[name] = true })
-		gaps = append(gaps, b.Judge.Gaps()...)
+	if b.Verdicts != nil {
+		news := b.Verdicts.Take()
+		gaps = append(gaps, news.Gaps...)
 
-		if all {
+		for _, name := range news.Affected {
+			changed[name] = true
+		}
+		if news.All {
 			for name, row := range b.rows {
-				if !changed[name] && !b.Judge.Verdict(b.of[name]).Equal(kinds.VerdictOf(row)) {
+				if !changed[name] && !b.Verdicts.Of(b.of[name]).Equal(kinds.VerdictOf(row)) {
 					changed[name] = true
 				}
 			}
 		}
-		if !complete && worst.Phase == feed.Live {
+		if !news.Complete && worst.Phase == feed.Live {
 			worst.Doing = Checking
 		}
 	}
@@ -232,8 +233,8 @@ func (b *joiner) publish(full bool, changed map[string]bool) {
 			if row = r; b.Row != nil {
 				row = b.Row(r, related)
 			}
-			if b.Judge != nil {
-				row = kinds.WithVerdict(row, b.Judge.Verdict(r))
+			if b.Verdicts != nil {
+				row = kinds.WithVerdict(row, b.Verdicts.Of(r))
 			}
 		}
 		if was, ok := b.rows[name]; ok && (row == nil || row.ID() != was.ID()) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 	"net/http/httptrace"
-	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -12,7 +11,8 @@ import (
 // line knows how far away the API server is.
 type line struct {
 	fastest atomic.Int64 // of all responses, from the end of the request to the first byte; 0 before the first
-	probed  sync.Once
+	probed  atomic.Bool
+	known   chan struct{} // closed after the probe
 }
 
 // measured returns a request whose round trip counts. Connecting and logging in do not.
@@ -54,12 +54,18 @@ func (a *apiServer) isDistant(ctx context.Context) bool {
 		return false
 	}
 
-	a.line.probed.Do(func() {
+	if !a.line.probed.Swap(true) {
 		if a.hub.RoundTrip() == 0 {
 			// Only its time counts. A credential plugin may take long, and the list would wait for that too.
-			_, _ = a.beat.ask(ctx, "/livez/ping", opt.Stall/3)
+			_, _ = a.beat.ask(ctx, "/livez", opt.Stall/3)
 		}
-	})
+		close(a.line.known)
+	}
+
+	select {
+	case <-a.line.known:
+	case <-ctx.Done():
+	}
 
 	return a.hub.RoundTrip() >= opt.DistantFrom
 }

@@ -3,6 +3,7 @@ package watchers
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"runtime"
 	"slices"
 	"sync/atomic"
@@ -12,8 +13,10 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 
 	"fathom/cluster"
+	"fathom/internal/stall"
 	"fathom/watchers/encoded"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 )
 
 // Origin is a source of objects, such as an API server. It returns encoded objects, in
@@ -40,6 +43,7 @@ type Origin interface {
 type Sink struct {
 	part      *part
 	listing   bool
+	read      stall.Read // the list
 	rows      []feed.Row // from the list that is arriving
 	reflector *reflector // used by the API server to keep its state between calls of Follow
 	dates     dates      // of the columns that an origin has declared
@@ -51,6 +55,9 @@ type Sink struct {
 func (s *Sink) List() {
 	s.listing, s.rows = true, nil
 	s.part.status.list()
+
+	s.read = stall.Read{What: fmt.Sprintf("%p", s.part)}
+	stall.Begin(s.part.src.hub.g.Context(), s.read)
 }
 
 // Listed ends the list, which replaces all objects. Later calls of Put and Delete are changes.
@@ -159,11 +166,21 @@ func (s *Sink) change(kind watch.EventType, row feed.Row) {
 	default:
 		s.part.rows.Put(row)
 	}
+	if s.listing {
+		stall.Advance(s.part.src.hub.g.Context(), s.read, 1)
+	} else {
+		s.tellCache(kinds.MetaOf(row))
+	}
 	s.part.status.event()
+}
+
+func (s *Sink) tellCache(changed *kinds.Meta) {
+	s.part.src.hub.cache.changed(s.part.src.key.GVR.GroupResource(), changed)
 }
 
 func (s *Sink) replace() {
 	s.part.rows.Replace(s.rows)
+	s.tellCache(nil)
 	s.listing, s.rows = false, nil
 }
 

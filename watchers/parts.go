@@ -297,7 +297,7 @@ func (r *partRows) SetColumns(c []feed.TableColumn) { r.do(func() { r.Store.SetC
 
 // spaces caches which namespaces could be read one by one.
 type spaces struct {
-	mu    sync.Mutex
+	turn  chan struct{} // a lock that is held during a request
 	asked time.Time
 	list  []string
 	more  int         // how many there are beyond the list
@@ -311,8 +311,10 @@ const maxSpaces = 2000
 // those in the options, then as many as can be listed. total is the number of namespaces in the selection, as far as is
 // known. All sources together ask the server at most once per Options.DeniedRetry.
 func (n *spaces) names(ctx context.Context, h *Hub, selection string) (names []string, total int) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+	ctx = Uncached(ctx) // the list is kept here
+
+	n.turn <- struct{}{}
+	defer func() { <-n.turn }()
 	if n.asked.IsZero() || time.Since(n.asked) > h.opt.DeniedRetry/2 {
 		ctx, cancel := context.WithTimeout(ctx, spacesTimeout)
 		defer cancel()

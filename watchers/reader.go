@@ -129,9 +129,28 @@ func (h *Hub) Get(ctx context.Context, gvr schema.GroupVersionResource, namespac
 func (h *Hub) Object(ctx context.Context, gvr schema.GroupVersionResource, namespace, name string) (*unstructured.Unstructured, error) {
 	var o *unstructured.Unstructured
 
-	data, err := read(ctx, h, func(ctx context.Context, o Origin) ([]byte, error) { return o.Get(ctx, gvr, namespace, name) })
-	if err == nil {
-		o, err = Unstructured(data)
+	get := func(emit func(Page) error) error {
+		began := time.Now()
+		data, err := read(ctx, h, func(ctx context.Context, o Origin) ([]byte, error) { return o.Get(ctx, gvr, namespace, name) })
+		if readsOf(ctx).addWait(began); err != nil {
+			return err
+		}
+		return emit(Page{Items: [][]byte{data}})
+	}
+
+	q := request{ListOptions: ListOptions{GVR: gvr, Namespace: namespace}, name: name}
+	if name == "" { // the origin refuses that, and the cache would take it for a list
+		ctx = Uncached(ctx)
+	}
+
+	err := h.cache.read(ctx, q, get, func(page Page) (err error) {
+		if len(page.Items) > 0 {
+			o, err = unstructuredOf(page.Items[0], gvr.GroupVersion().WithKind(page.Kind))
+		}
+		return err
+	})
+	if err == nil && o == nil { // a cached list lacks it
+		err = apierrors.NewNotFound(gvr.GroupResource(), name)
 	}
 	if err != nil {
 		recordGap(ctx, gvr, err)
@@ -172,7 +191,7 @@ func (h *Hub) listFromWatch(ctx context.Context, q Query, into Collector) (rows 
 	case into.projection != nil:
 		return nil, false, nil
 	default:
-		rows, watched = h.Watched(q.GVR, q.Namespace)
+		rows, watched = h.OpenRows(ctx, q.GVR, q.Namespace)
 		return rows, watched, nil
 	}
 }

@@ -32,9 +32,16 @@ type Reviewer interface {
 type refusals struct {
 	reviewer Reviewer // may be nil
 
-	mu      sync.Mutex
-	refused map[cluster.Access]error // without the verb
-	reviews map[cluster.Access]*review
+	mu         sync.Mutex
+	outcomes   map[cluster.Access]outcome // of the last request that was sent
+	hasRefusal bool
+	reviews    map[cluster.Access]*review
+}
+
+// outcome has no error if the request was served.
+type outcome struct {
+	err error
+	at  time.Time
 }
 
 // review is the rules of a namespace, or the decision on one request as a rule.
@@ -66,33 +73,50 @@ func (r *refusals) note(access cluster.Access, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	if access.Verb = ""; apierrors.IsForbidden(err) {
-		if r.refused == nil {
-			r.refused = map[cluster.Access]error{}
-		}
-		r.refused[access] = err
+	if r.outcomes == nil {
+		r.outcomes = map[cluster.Access]outcome{}
 	}
+
+	switch {
+	case apierrors.IsForbidden(err):
+		r.outcomes[access], r.hasRefusal = outcome{err, time.Now()}, true
+	case err == nil && access.Name != "": // names are too many to keep
+		delete(r.outcomes, access)
+	case err == nil:
+		r.outcomes[access] = outcome{at: time.Now()}
+	}
+}
+
+// doubts reports whether a request needs a review, and returns its last refusal if it has one.
+func (r *refusals) doubts(ctx context.Context, access cluster.Access) (bool, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	last, known := r.outcomes[access]
+	if !known && access.Verb == "list" { // it may have been streamed
+		access.Verb = "watch"
+		last, known = r.outcomes[access]
+	}
+
+	wasServed := known && last.err == nil
+	isGuess := r.hasRefusal && isInBackground(ctx)
+
+	return !wasServed && (isGuess || time.Since(last.at) < refusalsKept), last.err
 }
 
 func (r *refusals) forget() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	r.reviews = nil
+	r.outcomes, r.hasRefusal, r.reviews = nil, false, nil
 }
 
 // check returns the error that a request would get, or nil if it is worth sending. Only a review that is at most maxAge
 // old refuses, because a server that has just started forbids everything for a moment. What the user has asked for is
 // always tried once, because a proxy may serve what the review forbids.
 func (r *refusals) check(ctx context.Context, access cluster.Access, maxAge time.Duration) error {
-	target := access
-	target.Verb = ""
-
-	r.mu.Lock()
-	earlier, isSuspected := r.refused[target], len(r.refused) > 0 && isInBackground(ctx)
-	r.mu.Unlock()
-
-	if r.reviewer == nil || earlier == nil && !isSuspected || !r.forbids(ctx, access, maxAge) {
+	isDoubtful, earlier := r.doubts(ctx, access)
+	if r.reviewer == nil || !isDoubtful || !r.forbids(ctx, access, maxAge) {
 		return nil
 	}
 	if earlier != nil {

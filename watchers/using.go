@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
 	"fathom/watchers/feed"
 )
 
@@ -50,6 +52,7 @@ func (h *Hub) API() Origin {
 func (h *Hub) Use(o Origin) {
 	was := h.using.Swap(newUsing(o))
 	was.end()
+	h.Reread(schema.GroupResource{})
 	for _, src := range h.list() {
 		src.each(func(s *status) { s.turned(h.Health()) })
 		src.again()

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
 	"fathom/analysis/refs"
 	"fathom/internal/finding"
 	"fathom/watchers/feed"
@@ -29,11 +29,11 @@ type App struct {
 	Versions  []string // tags of the images that should run, that of the main container first
 	Previous  []string // other tags that ready pods still run
 	Restarts  int64
-	Changed   time.Time       // when the newest version of one of its parts was rolled out
-	Hosts     []string        // names by which it can be reached, those from outside first
-	Fault     *faults.Fault   // the worst of its parts; nil if all work
-	Verdict   finding.Verdict // that of Fault, or else the one of its parts that says most
-	Broken    int             // how many parts have a fault
+	Changed   time.Time        // when the newest version of one of its parts was rolled out
+	Hosts     []string         // names by which it can be reached, those from outside first
+	Fault     *diagnosis.Fault // the worst of its parts; nil if all work
+	Verdict   finding.Verdict  // that of Fault, or else the one of its parts that says most
+	Broken    int              // how many parts have a fault
 
 	owned []kinds.ObjectName // the Jobs and ReplicaSets of its parts
 }
@@ -87,7 +87,7 @@ func nameOf(m *kinds.Meta, kind string, owner kinds.ObjectName) (name, by string
 }
 
 // Broke reports whether a fault is about a part of the application.
-func (a *App) Broke(f *faults.Fault) bool {
+func (a *App) Broke(f *diagnosis.Fault) bool {
 	job, ok := f.Row.(*kinds.JobRow)
 	return slices.Contains(a.Parts, f.Of.NameOf(f)) || ok && slices.Contains(a.Parts, job.Owner) ||
 		slices.ContainsFunc(f.Affects, func(x kinds.ObjectName) bool { return slices.Contains(a.Parts, x) })

@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
+	"fathom/analysis/diagnosis"
 	"fathom/analysis/refs"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testorigin"
@@ -48,7 +49,7 @@ func running(name, node string, labels map[string]string, owner metav1.OwnerRefe
 func TestApps(t *testing.T) {
 	o := testorigin.New()
 	put := func(r kinds.Resource, objects ...runtime.Object) { o.Put(r, objects...) }
-	for _, gvr := range newFinder(nil, "").Keys() {
+	for _, gvr := range newFinder(diagnosis.New(nil, nil), "").Keys() {
 		put(kinds.ResourceOf(gvr.GVR))
 	}
 	web := map[string]string{"app.kubernetes.io/instance": "store"}
@@ -73,7 +74,7 @@ func TestApps(t *testing.T) {
 
 	g := run.NewGroup(context.Background(), nil)
 	defer g.Stop()
-	f := Open(g, o.Hub(t), "")
+	f := Open(g, diagnosis.New(o.Hub(t), nil), "")
 	defer f.Close()
 	feed := f.Feed(feed.Query{})
 	defer feed.Close()
@@ -144,7 +145,7 @@ func TestTalliesOfChanges(t *testing.T) {
 		fixed = append(fixed, &kinds.NodeRow{Meta: kinds.Meta{Name: name}, Zone: "zone of " + name})
 	}
 	begin := func() *finder {
-		f := newFinder(nil, "")
+		f := newFinder(diagnosis.New(nil, nil), "")
 		f.reset()
 		for _, x := range fixed {
 			f.take(x, 1)
@@ -186,7 +187,7 @@ func TestTalliesOfChanges(t *testing.T) {
 
 // While a rollout is stuck, or waits for somebody to delete pods, the version that still serves is shown too. An injected sidecar is none.
 func TestPreviousVersion(t *testing.T) {
-	f := newFinder(nil, "")
+	f := newFinder(diagnosis.New(nil, nil), "")
 	f.reset()
 	web := &kinds.WorkloadRow{Meta: kinds.Meta{Name: "web"}, Kind: "StatefulSet", Images: "web:3,proxy:1", Desired: 2, Kept: 2}
 	f.take(web, 1)

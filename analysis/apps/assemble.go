@@ -6,14 +6,14 @@ import (
 	"strings"
 	"time"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
 	"fathom/analysis/refs"
 	"fathom/internal/coverage"
 	"fathom/watchers/kinds"
 )
 
 // apps puts the parts together.
-func (f *finder) apps(g *refs.Graph, broken map[kinds.ObjectName]*faults.Fault) map[string]*App {
+func (f *finder) apps(g *refs.Graph, broken map[kinds.ObjectName]*diagnosis.Fault) map[string]*App {
 	all := map[string]*App{}
 	tallies := f.talliesByPart()
 	for id, r := range f.parts {

@@ -8,7 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
 	"fathom/analysis/refs"
 	"fathom/cluster"
 	"fathom/internal/coverage"
@@ -21,14 +21,13 @@ import (
 )
 
 // Open starts looking for applications in a namespace, or in all if it is empty.
-func Open(g *run.Group, h *watchers.Hub, namespace string) *scan.Asked {
-	f := newFinder(h, namespace)
-	f.faults.ExplainPending()
-	f.faults.First = slices.Concat(faults.WithTemplates, around)
-	f.faults.Only = func(r cluster.Resource) bool {
-		return refs.LeadsToServices(r.Group, r.Kind) || slices.Contains(f.faults.First, r.FullName())
-	}
-	return scan.Analyze(g, f, &f.faults.Scanner)
+func Open(g *run.Group, service *diagnosis.Service, namespace string) *scan.Asked {
+	f := newFinder(service, namespace)
+	return scan.Ask(g, service.Hub(), nil, scan.QuestionOf(f, f.verdicts))
+}
+
+func mayBreakApps(r cluster.Resource) bool {
+	return diagnosis.HasTemplate(r) || refs.LeadsToServices(r.Group, r.Kind) || slices.Contains(around, r.FullName())
 }
 
 // around are the kinds whose faults can keep an application from working although its pods are ready, or explain why they are not.
@@ -89,8 +88,9 @@ var podResource, jobResource, cronJobResource = kinds.ResourceOf(kinds.Pods()), 
 
 // finder puts the workloads together.
 type finder struct {
-	faults faults.Finder
-	keys   []watchers.Key
+	namespace string
+	verdicts  *diagnosis.Subscription
+	keys      []watchers.Key
 
 	podGap coverage.Gap // where there is one, only the workloads tell how many are ready
 	// uncollected are the kinds of workloads that a dump lacks. Their pods are parts of their own.
@@ -105,9 +105,9 @@ type finder struct {
 	zoneChanges int                            // counts from 1
 }
 
-func newFinder(h *watchers.Hub, namespace string) *finder {
-	f := &finder{faults: faults.NewFinder(h, namespace)}
-	f.keys = f.faults.Keys() // which include the nodes
+func newFinder(service *diagnosis.Service, namespace string) *finder {
+	f := &finder{namespace: namespace, verdicts: service.Subscribe(diagnosis.Demand{Namespace: namespace, Workloads: true, Kinds: mayBreakApps})}
+	f.keys = f.verdicts.Keys() // which include the nodes
 	for _, gvr := range []schema.GroupVersionResource{kinds.Services(), kinds.Ingresses(), kinds.CronJobs()} {
 		f.keys = append(f.keys, watchers.Key{GVR: gvr, Namespace: namespace})
 	}
@@ -126,7 +126,6 @@ func (f *finder) reset() {
 
 // Take implements [scan.Analyzer].
 func (f *finder) Take(in watchers.Inputs) {
-	f.faults.Take(in)
 	for i, k := range f.keys {
 		full, changes := in.Changes(k)
 		if full && i == 0 { // all are, if one is
@@ -178,29 +177,27 @@ func (f *finder) takeAll(rows []feed.Row) {
 
 // Each implements [scan.Analyzer].
 func (f *finder) Each(in watchers.Inputs, put func(*App)) {
-	_, checked := f.faults.Results()["services"] // before the faults, so that it never runs ahead of them
-	checked = checked || f.faults.Progress().Done
-	pods := in.State(watchers.Key{GVR: kinds.Pods(), Namespace: f.faults.Namespace})
+	checked := f.verdicts.HasCommonKinds() // before the faults, so that it never runs ahead of them
+	pods := in.State(watchers.Key{GVR: kinds.Pods(), Namespace: f.namespace})
 	f.podGap = pods.Gap("pods")
 	if pods.Partial && pods.Lacks != coverage.NotCollected { // RBAC hides the workloads of other namespaces too
 		f.podGap = coverage.Gap{}
 	}
 	g := refs.NewGraph()
-	f.faults.AddRouters(g)
+	f.verdicts.AddRouters(g)
 	for _, k := range f.keys {
 		if k.GVR == kinds.Services() || k.GVR == kinds.Ingresses() {
 			g.AddRows(kinds.ResourceOf(k.GVR), in.Rows(k)...)
 		}
 	}
-	broken := map[kinds.ObjectName]*faults.Fault{}
-	verdicts := f.faults.Verdicts(in.AsOf(), f.faults.Results())
-	for _, x := range verdicts.All() {
+	broken := map[kinds.ObjectName]*diagnosis.Fault{}
+	for _, x := range f.verdicts.Faults() {
 		for _, id := range append([]kinds.ObjectName{x.Of.NameOf(x)}, x.Affects...) {
 			broken[id] = worse(broken[id], x)
 		}
 	}
 	for _, a := range f.apps(g, broken) {
-		if a.Verdict = f.verdict(a, verdicts); a.Verdict.Health == finding.Fine && !checked {
+		if a.Verdict = f.verdict(a); a.Verdict.Health == finding.Fine && !checked {
 			a.Verdict = finding.Is(finding.Unknown, watchers.Checking)
 		}
 		put(a)
@@ -208,21 +205,21 @@ func (f *finder) Each(in watchers.Inputs, put func(*App)) {
 }
 
 // verdict returns the verdict on an application. It rests only if all of its parts do.
-func (f *finder) verdict(a *App, all *faults.Verdicts) (v finding.Verdict) {
+func (f *finder) verdict(a *App) (v finding.Verdict) {
 	if a.Fault != nil {
 		return a.Fault.Verdict
 	}
 	order := []finding.Health{finding.Resting, finding.Fine, finding.Progressing, finding.Unknown}
 	for i, id := range a.Parts {
-		own := all.Of(kinds.Resource{GVR: schema.GroupVersionResource{Group: id.Group}, Kind: id.Kind}, f.parts[id])
+		own := f.verdicts.Verdict(kinds.Resource{GVR: schema.GroupVersionResource{Group: id.Group}, Kind: id.Kind}, f.parts[id])
 		if pod, ok := f.parts[id].(*kinds.PodRow); ok {
-			own = all.ForOwner(own, partOf(pod))
+			own = f.verdicts.ForOwner(own, partOf(pod))
 		}
 		if i == 0 || slices.Index(order, own.Health) > slices.Index(order, v.Health) {
 			v = own
 		}
 	}
-	return all.Confirm(v, a.Namespace, around)
+	return f.verdicts.Confirm(v, a.Namespace, around)
 }
 
 // take adds a row, or removes it if n is -1.
@@ -353,14 +350,14 @@ func (f *finder) count(a *App, t *tally, g *refs.Graph) {
 }
 
 // worse returns the worse of two faults, either of which may be nil, and the first by name and kind if they are equally bad.
-func worse(a, b *faults.Fault) *faults.Fault {
+func worse(a, b *diagnosis.Fault) *diagnosis.Fault {
 	if a == nil || b != nil && compareFaults(b, a) < 0 {
 		return b
 	}
 	return a
 }
 
-func compareFaults(a, b *faults.Fault) int {
+func compareFaults(a, b *diagnosis.Fault) int {
 	return cmp.Or(
 		cmp.Compare(b.Severity, a.Severity),
 		cmp.Compare(a.Name, b.Name),

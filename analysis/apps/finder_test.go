@@ -3,14 +3,14 @@ package apps
 import (
 	"testing"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
 	"fathom/watchers/kinds"
 )
 
 func TestWorstFaultAmongNamesakesIgnoresOrder(t *testing.T) {
-	ofDeployment := &faults.Fault{Of: kinds.ResourceOf(kinds.Deployments())}
+	ofDeployment := &diagnosis.Fault{Of: kinds.ResourceOf(kinds.Deployments())}
 	ofDeployment.Name = "web"
-	ofJob := &faults.Fault{Of: jobResource}
+	ofJob := &diagnosis.Fault{Of: jobResource}
 	ofJob.Name = "web"
 
 	if worse(ofDeployment, ofJob) != worse(ofJob, ofDeployment) {

@@ -60,7 +60,7 @@ func New(h *watchers.Hub, w Wanted) *Search {
 	s.Namespace = w.Namespace
 	s.Order = order
 	s.Scan = s.searchKind
-	s.Seldom = func(struct{}) bool { return true } // it continues where it was
+	s.Seldom = func(cluster.Resource, struct{}) bool { return true } // it continues where it was
 
 	if !w.Only.Empty() {
 		s.Only = func(r cluster.Resource) bool { return r.FullName() == w.Only.String() }
@@ -136,7 +136,7 @@ func (s *Search) searchKind(ctx context.Context, r cluster.Resource) (struct{}, 
 	defer enough()
 
 	of := kinds.Discovered(r)
-	place := s.Scanner.Progress().Read
+	place := s.Place(r)
 	query := watchers.Query{GVR: of.GVR, Namespace: s.Namespace, Labels: s.wanted.Labels, From: watchers.FromOpenWatch, EachNamespace: r.Namespaced}
 
 	read := s.Hub.List(ctx, query, watchers.AsMetas(func(m *kinds.Meta) {

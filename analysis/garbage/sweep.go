@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/utils/ptr"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
 	"fathom/analysis/refs"
 	"fathom/cluster"
 	"fathom/internal/coverage"
@@ -67,7 +67,7 @@ var never = []string{"events", "events.events.k8s.io", "componentstatuses"}
 
 func newSweep(h *watchers.Hub, namespace string) *sweep {
 	s := &sweep{within: namespace}
-	s.Hub, s.Order, s.Scan, s.After = h, scan.Order{First: first, Last: last, Never: never}, s.look, s.finish
+	s.Hub, s.Order, s.Scan, s.After = h, scan.Order{First: first, Last: last, Never: never, Strict: true}, s.look, s.finish
 	s.KeepPartial = true
 	return s
 }
@@ -221,7 +221,7 @@ func (r *reader) object(ctx context.Context, o watchers.Object) {
 		case "namespaces":
 			if row, _ := kinds.RowOf(o, r.of); o.GetDeletionTimestamp() != nil && row != nil && row.(*kinds.NamespaceRow).Blocked != "" {
 				x := r.found[len(r.found)-1]
-				x.Why, x.Protected = faults.Blocked(row.(*kinds.NamespaceRow).Blocked, "objects in the namespace have"), true
+				x.Why, x.Protected = diagnosis.Blocked(row.(*kinds.NamespaceRow).Blocked, "objects in the namespace have"), true
 			}
 		}
 	}

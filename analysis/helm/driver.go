@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"os"
 
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
@@ -28,3 +30,6 @@ func Storage() (kinds.Resource, error) {
 		return kinds.Resource{}, fmt.Errorf("invalid HELM_DRIVER %q: set it to secret or configmap", driver)
 	}
 }
+
+// Releases is the resource under which fathom lists releases. The API server does not know it.
+var Releases = kinds.Resource{GVR: schema.GroupVersionResource{Group: "helm.sh", Resource: "releases"}, Kind: "Helm release", Namespaced: true}

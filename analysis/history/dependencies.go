@@ -3,7 +3,6 @@ package history
 import (
 	"cmp"
 	"context"
-	"fmt"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -11,31 +10,27 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"fathom/analysis/apps"
 	"fathom/analysis/needs"
 	"fathom/analysis/refs"
-	"fathom/internal/coverage"
-	"fathom/internal/run"
 	"fathom/watchers"
-	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
 
 // resolveScope finds the objects that a query is about. It fails only for an application that is not found.
-func resolveScope(ctx context.Context, hub *watchers.Hub, served catalog, query Query) (scope, error) {
-	finder := dependencyFinder{reader: hub, served: served, found: sets.New[kinds.ObjectName]()}
+func resolveScope(ctx context.Context, from Sources, served catalog, query Query) (scope, error) {
+	finder := dependencyFinder{reader: from.Hub, served: served, found: sets.New[kinds.ObjectName]()}
 
 	switch {
 	case query.App != "":
-		app, err := findApp(ctx, hub, query.Namespace, query.App)
+		parts, err := from.PartsOfApp(ctx, query.Namespace, query.App)
 		if err != nil {
 			return scope{}, err
 		}
 
-		for _, part := range app.Parts {
+		for _, part := range parts {
 			finder.addWithDependencies(ctx, part)
 		}
-		return scope{namespace: app.Namespace, members: finder.found}, nil
+		return scope{namespace: parts[0].Namespace, members: finder.found}, nil
 	case query.Object.Name == "":
 		return scope{namespace: query.Namespace}, nil
 	case query.Dependencies:
@@ -45,36 +40,6 @@ func resolveScope(ctx context.Context, hub *watchers.Hub, served catalog, query 
 	}
 
 	return scope{namespace: query.Object.Namespace, members: finder.found}, nil
-}
-
-func findApp(ctx context.Context, hub *watchers.Hub, namespace, name string) (*apps.App, error) {
-	group := hub.Group()
-	defer group.Stop()
-
-	search := apps.Open(group, hub, namespace)
-	defer search.Close()
-
-	named := search.Feed(feed.Query{Match: func(row feed.Row) bool { return row.GetName() == name }})
-	defer named.Close()
-
-	for run.Sleep(ctx, feed.MinPublish/2, nil) {
-		snapshot := named.Snapshot()
-		state := snapshot.State
-
-		switch {
-		case state.Loading() || state.Phase == feed.Live && state.Doing != "":
-		case snapshot.Len() == 1:
-			return snapshot.Row(0).(*apps.App), nil
-		case snapshot.Len() > 1:
-			return nil, fmt.Errorf("%d namespaces have an application %s: add -n NAMESPACE", snapshot.Len(), name)
-		case state.Phase != feed.Live || state.Lacks > coverage.NotServed:
-			return nil, fmt.Errorf("cannot find application %s: %s", name, state.Gap("").Why)
-		default:
-			return nil, fmt.Errorf("application %s not found: :apps lists them", name)
-		}
-	}
-
-	return nil, ctx.Err()
 }
 
 // dependencyFinder collects the objects whose changes can break a workload. What it cannot read is a gap in the context.

@@ -9,7 +9,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"fathom/analysis/faults"
 	"fathom/analysis/helm"
 	"fathom/internal/diff/changes"
 	"fathom/internal/figure"
@@ -137,7 +136,7 @@ func helmRevisionOf(resource kinds.Resource, namespace, name string) (release Ob
 }
 
 func releaseNamed(namespace, name string) kinds.ObjectName {
-	return objectNamed(faults.Release, namespace, name, "").ObjectName
+	return objectNamed(helm.Releases, namespace, name, "").ObjectName
 }
 
 // helmEntry returns nil for an object that is no revision of a release.

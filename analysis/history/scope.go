@@ -6,7 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/helm"
 	"fathom/watchers"
 	"fathom/watchers/collect"
 	"fathom/watchers/kinds"
@@ -88,7 +88,7 @@ func (s scope) namespacesOf(resource kinds.Resource) []string {
 	namespaces := sets.New[string]()
 	for member := range s.members {
 		isKind := member.Group == resource.GVR.Group && member.Kind == resource.Kind
-		if isKind || member.Kind == faults.Release.Kind && IsSecret(resource.GVR) {
+		if isKind || member.Kind == helm.Releases.Kind && IsSecret(resource.GVR) {
 			namespaces.Insert(member.Namespace)
 		}
 	}

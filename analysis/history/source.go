@@ -9,6 +9,7 @@ import (
 	"fathom/cluster"
 	"fathom/watchers"
 	"fathom/watchers/etcd"
+	"fathom/watchers/kinds"
 	"fathom/watchers/stored"
 	"fathom/watchers/versions"
 )
@@ -24,6 +25,8 @@ type Sources struct {
 	JournalOf func(ctx context.Context, uid string) ([]journal.Event, error)
 	Inferred  *Inferred
 	Lists     *OpenLists
+	// PartsOfApp returns at least one workload, or an error. Only a query for an application needs it.
+	PartsOfApp func(ctx context.Context, namespace, name string) ([]kinds.ObjectName, error)
 }
 
 // source knows a part of the past.

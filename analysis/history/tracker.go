@@ -131,7 +131,7 @@ func (t *Tracker) resolve(ctx context.Context) error {
 
 	ctx, ledger := coverage.Track(ctx)
 	t.served = newCatalog(discovered.List)
-	if t.scope, err = resolveScope(ctx, t.sources.Hub, t.served, t.query); err != nil || ctx.Err() != nil {
+	if t.scope, err = resolveScope(ctx, t.sources, t.served, t.query); err != nil || ctx.Err() != nil {
 		return err
 	}
 

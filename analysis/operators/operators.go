@@ -13,7 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/analysis/controllers"
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
+	"fathom/analysis/status"
 	"fathom/cluster"
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
@@ -34,7 +35,6 @@ type Counts struct {
 type census struct {
 	Counts
 	writer  string // see [controllers.Census]
-	example string // why one is failing
 	partial bool   // only some namespaces may be read
 	gap     string // why there may be more objects
 }
@@ -43,11 +43,7 @@ func count(ctx context.Context, reader watchers.Reader, r cluster.Resource) (c c
 	var all controllers.Census
 	add := func(o *unstructured.Unstructured) {
 		all.Add(o)
-		v := faults.OfObject(o, kinds.Discovered(r))(reader.Now())
-		if v.Health.IsFault() {
-			c.Failing, c.example = c.Failing+1, cmp.Or(c.example, o.GetName()+": "+v.Why)
-		}
-		if v.Health != finding.Resting && isBehind(o) {
+		if isBehind(o) && status.Read(o, r.GVR().GroupResource()).Health != finding.Resting { // a suspended object is not reconciled
 			c.Behind++
 		}
 	}
@@ -100,11 +96,16 @@ func HasCustom(known *cluster.Resources) bool {
 }
 
 // Of asks for all groups or, if one is named, for its resources. The rows are each a *Row.
-func Of(h *watchers.Hub, group string) scan.Question {
-	counted := &scan.Readings[census]{Every: 20 * time.Second, AtOnce: 2, Timeout: time.Minute}
+func Of(service *diagnosis.Service, group string) scan.Question {
+	h := service.Hub()
+	verdicts := service.Subscribe(diagnosis.Demand{Optional: true, Kinds: func(r cluster.Resource) bool {
+		return !scan.IsBuiltIn(r.Group) && cmp.Or(group, r.Group) == r.Group
+	}})
+
+	counted := &scan.Readings[census]{Every: 20 * time.Second, AtOnce: max(2, h.ListsAtOnce()), Timeout: time.Minute}
 	var known *cluster.Resources
 	definitionsSeen, finder := 0, &controllers.Finder{}
-	return scan.Question{Watches: append([]scan.Watch{{Resource: controllers.Definitions}}, controllers.Watches...), Answer: func(ctx context.Context, l scan.Lists) (a scan.Answer) {
+	return scan.Question{Verdicts: verdicts, Watches: append([]scan.Watch{{Resource: controllers.Definitions}}, controllers.Watches...), Answer: func(ctx context.Context, l scan.Lists) (a scan.Answer) {
 		defined := map[string]bool{}
 		for _, d := range scan.Rows[feed.Row](l, controllers.Definitions) {
 			defined[d.GetName()] = true
@@ -128,7 +129,12 @@ func Of(h *watchers.Hub, group string) scan.Question {
 			return scan.Answer{Err: fmt.Errorf("no CRDs in API group %s; use :operators to list all groups", group)}
 		}
 		names := slices.Sorted(maps.Keys(custom))
-		counted.Read = func(ctx context.Context, name string) (census, error) { return count(ctx, h, custom[name]) }
+		counted.Read = func(ctx context.Context, name string) (census, error) {
+			ctx, reads := h.Record(ctx, func() {}) // the diagnosis has these objects
+			defer reads.Close()
+
+			return count(ctx, h, custom[name])
+		}
 		left, oldest := counted.Turn(ctx, l, names)
 		if time.Since(oldest) > time.Minute {
 			a.ReadAt = oldest
@@ -137,7 +143,7 @@ func Of(h *watchers.Hub, group string) scan.Question {
 		defer view.Close()
 		down, byName := 0, map[string]*Row{}
 		for _, name := range names {
-			r := judge(custom[name], counted.Of(name), view, l)
+			r := judge(custom[name], counted.Of(name), verdicts.FaultsIn(custom[name].GVR().GroupResource()), view, l)
 			if r.Lease == controllers.Checking {
 				a.Doing = "checking leases"
 			}
@@ -203,7 +209,7 @@ func controllerGap(l scan.Lists) string {
 	return l.WhyUnread(resources...)
 }
 
-func judge(res cluster.Resource, read *scan.Reading[census], view controllers.View, l scan.Lists) *Row {
+func judge(res cluster.Resource, read *scan.Reading[census], failing map[kinds.ObjectName]finding.Verdict, view controllers.View, l scan.Lists) *Row {
 	var c census
 	r := &Row{Line: scan.Line{Key: res.FullName()}, Name: res.FullName()}
 
@@ -213,6 +219,9 @@ func judge(res cluster.Resource, read *scan.Reading[census], view controllers.Vi
 		r.Known = read.Err == nil || c.partial
 		r.gap = c.gap
 	}
+
+	r.Failing = len(failing)
+	r.Objects = max(r.Objects, r.Failing) // the census may be older
 
 	by := view.Of(res, c.writer)
 	if by != nil {
@@ -231,7 +240,10 @@ func judge(res cluster.Resource, read *scan.Reading[census], view controllers.Vi
 	case needed && by.Down() != "":
 		fault(finding.Critical, "down", by.Down()+", so these objects are not being reconciled.")
 	case r.Failing > 0:
-		fault(finding.Warning, "failing", c.example)
+		first := slices.MinFunc(slices.Collect(maps.Keys(failing)), func(a, b kinds.ObjectName) int {
+			return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
+		})
+		fault(finding.Warning, "failing", first.Name+": "+failing[first].Why)
 	case !r.Known, gap != "":
 		r.Cause, r.Why = "unknown", gap
 	case r.Lease == controllers.Checking, r.Lease == controllers.Overdue:

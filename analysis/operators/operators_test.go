@@ -13,8 +13,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"fathom/analysis/faults"
-	"fathom/analysis/incidents"
+	"fathom/analysis/diagnosis"
 	"fathom/internal/finding"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testorigin"
@@ -52,7 +51,7 @@ func TestOperators(t *testing.T) {
 		custom("vpc.k8s.aws", "CNINode", "cninodes", "controller", ""),
 		custom("plain.example.io", "Note", "notes", "kubectl", ""))
 	var got []string
-	for _, r := range o.Answer(t, Of(o.Hub(t), "")).Rows {
+	for _, r := range o.Answer(t, Of(diagnosis.New(o.Hub(t), nil), "")).Rows {
 		r := r.(*Row)
 		got = append(got, fmt.Sprint(r.Name, ": ", r.Cause, ", ", r.Object.Name, r.Counts))
 	}
@@ -86,7 +85,7 @@ func TestOperatorsInFaults(t *testing.T) {
 		o.PutJSON(schema.GroupVersionKind{Group: "unused.io", Version: "v1", Kind: "Eel"}, false)
 		g := run.NewGroup(t.Context(), nil)
 		defer g.Stop()
-		search := new(incidents.Engine).Open(g, incidents.Cluster{Hub: o.Hub(t)}, incidents.Scope{}, nil)
+		search := diagnosis.New(o.Hub(t), nil).Incidents(g, diagnosis.Scope{}, nil)
 		defer search.Close()
 		list := search.Feed(feed.Query{})
 		defer list.Close()
@@ -98,7 +97,7 @@ func TestOperatorsInFaults(t *testing.T) {
 			<-time.After(45 * time.Second)
 			var got []string
 			for all, i := list.Snapshot(), 0; i < all.Len(); i++ {
-				if f := all.Row(i).(*incidents.Entry); f.Of == faults.Operator && f.Health == finding.Down {
+				if f := all.Row(i).(*diagnosis.Entry); f.Of == diagnosis.Operator && f.Health == finding.Down {
 					got = append(got, f.Why)
 				}
 			}
@@ -111,7 +110,7 @@ func TestOperatorsInFaults(t *testing.T) {
 
 func TestARemovedControllerDoesNotWork(t *testing.T) {
 	o := testorigin.New().PutYAML(t, role("flux", "helm.fluxcd.io"), workload("source-controller", "flux", 1), custom("helm.fluxcd.io", "Release", "releases", "helm-controller", ""))
-	if r := o.Answer(t, Of(o.Hub(t), "")).Rows[0].(*Row); r.Health != finding.Unknown || !strings.Contains(r.Why, "written by helm-controller") {
+	if r := o.Answer(t, Of(diagnosis.New(o.Hub(t), nil), "")).Rows[0].(*Row); r.Health != finding.Unknown || !strings.Contains(r.Why, "written by helm-controller") {
 		t.Errorf("%+v", r.Verdict)
 	}
 }
@@ -123,7 +122,7 @@ func TestAHungControllerIsNeverSaidToWork(t *testing.T) {
 			`{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {name: lock, namespace: ops}, spec: {holderIdentity: hung-5c9d8-x2x7q_1b}}`)
 		g, h := run.NewGroup(t.Context(), nil), o.Hub(t)
 		defer g.Stop()
-		asked := scan.Ask(g, h, o.Resources, Of(h, ""))
+		asked := scan.Ask(g, h, o.Resources, Of(diagnosis.New(h, nil), ""))
 		var states []string
 		for range 30 {
 			<-time.After(time.Second)
@@ -154,7 +153,7 @@ func TestATenantGetsPartialCounts(t *testing.T) {
 	o := testorigin.New().PutYAML(t, in("mine", "Cat", "cats"), in("theirs", "Dog", "dogs"))
 	g := run.NewGroup(t.Context(), nil)
 	defer g.Stop()
-	a := o.Answer(t, Of(watchers.NewHubOf(g, tenant{o}, watchers.Options{FallbackNamespaces: []string{"mine", "theirs"}}), "zoo.io"))
+	a := o.Answer(t, Of(diagnosis.New(watchers.NewHubOf(g, tenant{o}, watchers.Options{FallbackNamespaces: []string{"mine", "theirs"}}), nil), "zoo.io"))
 	var got []string
 	for _, r := range a.Rows {
 		got = append(got, fmt.Sprint(r.GetName(), ": ", r.(*Row).Cause, r.(*Row).Counts))

@@ -4,16 +4,13 @@ package virt
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"slices"
-	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
 	"fathom/internal/finding"
 	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
@@ -42,16 +39,6 @@ type object struct {
 			Completed, Failed         bool
 		}
 	}
-	verdict func(time.Time) finding.Verdict
-}
-
-func (o *object) UnmarshalJSON(data []byte) error {
-	type fields object
-	whole := &unstructured.Unstructured{}
-	_ = json.Unmarshal(data, (*fields)(o)) // what has another type stays empty
-	err := whole.UnmarshalJSON(data)
-	o.verdict = faults.OfObject(whole, resourceOf(o.Kind))
-	return err
 }
 
 var asObject = kinds.KeepCustom[object](true)
@@ -69,9 +56,12 @@ type Machine struct {
 func (m *Machine) Subject() (kinds.Resource, *kinds.Meta) { return resourceOf(m.Kind), &m.Meta }
 
 // Of asks for the machines of some namespaces. The rows are each a *Machine.
-func Of(namespace string) scan.Question {
+func Of(service *diagnosis.Service, namespace string) scan.Question {
+	shown := []kinds.Resource{resourceOf("VirtualMachine"), resourceOf("VirtualMachineInstance")}
+	verdicts := service.Subscribe(diagnosis.Demand{Namespace: namespace, Resources: shown, Events: true, Optional: true})
+
 	watches := []scan.Watch{{Resource: Machines, Namespace: namespace, As: asObject, Needed: true}, {Resource: Instances, Namespace: namespace, As: asObject}, {Resource: "pods", Namespace: namespace}}
-	return scan.Question{Watches: watches, Answer: func(_ context.Context, l scan.Lists) (a scan.Answer) {
+	return scan.Question{Watches: watches, Verdicts: verdicts, Answer: func(_ context.Context, l scan.Lists) (a scan.Answer) {
 		launchers, machines := map[[2]string]string{}, map[[2]string]*Machine{} // by instance and node; by name
 		for _, p := range scan.Rows[*kinds.PodRow](l, "pods") {
 			if by := p.Labels.Get("kubevirt.io/created-by"); by != "" && !p.Ended() {
@@ -83,7 +73,7 @@ func Of(namespace string) scan.Question {
 			key, s := [2]string{o.Namespace, o.Name}, &o.Is.Status
 			m := machines[key]
 			if m == nil {
-				m = &Machine{Meta: o.Meta, Verdict: o.Is.verdict(l.Now), Kind: o.Is.Kind, State: cmp.Or(s.PrintableStatus, s.Phase, "Unknown")}
+				m = &Machine{Meta: o.Meta, Verdict: verdicts.Verdict(resourceOf(o.Is.Kind), o), Kind: o.Is.Kind, State: cmp.Or(s.PrintableStatus, s.Phase, "Unknown")}
 				machines[key], a.Rows = m, append(a.Rows, m)
 			}
 			if meta.IsStatusConditionTrue(s.Conditions, "RestartRequired") {
@@ -92,7 +82,7 @@ func Of(namespace string) scan.Question {
 			if o.Is.Kind == "VirtualMachine" {
 				continue
 			}
-			if v := o.Is.verdict(l.Now); v.Health.IsFault() && !m.Health.IsFault() { // a machine whose instance has crashed calls itself stopped
+			if v := verdicts.Verdict(resourceOf(o.Is.Kind), o); v.Health.IsFault() && !m.Health.IsFault() { // a machine whose instance has crashed calls itself stopped
 				m.Verdict = v
 			}
 			m.Instance, m.Node, m.Pod = s.Phase, s.NodeName, launchers[[2]string{o.UID, s.NodeName}]

@@ -9,7 +9,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	kubevirt "kubevirt.io/api/core/v1"
 
+	"fathom/analysis/diagnosis"
 	"fathom/internal/testutil/testorigin"
+	"fathom/watchers/feed"
 )
 
 func manifest[T kubevirt.VirtualMachine | kubevirt.VirtualMachineInstance](o T) string {
@@ -34,7 +36,7 @@ func TestMachines(t *testing.T) {
 		if want == "fine" {
 			vm.Status.Conditions[0].Status = corev1.ConditionTrue
 		}
-		rows := testorigin.New().PutYAML(t, manifest(vm), manifest(instance), launcher("a"), launcher("b")).Answer(t, Of("")).Rows
+		rows := machinesOf(t, manifest(vm), manifest(instance), launcher("a"), launcher("b"))
 		m := rows[0].(*Machine)
 		if got := fmt.Sprintln(len(rows), m.Health, m.State, m.Node, m.Addresses, m.Pod); got != fmt.Sprintln(1, want, state, "a [10.1.0.1] on-a") {
 			t.Errorf("%s: %s", state, got)
@@ -48,9 +50,9 @@ func TestInstances(t *testing.T) {
 		`phase: Running, nodeName: a, conditions: [{type: Paused, status: "True", reason: PausedByUser}]`:  "resting launcher",
 		`phase: Running, nodeName: a, conditions: [{type: Paused, status: "True", reason: PausedIOError}]`: "down launcher",
 	} {
-		rows := testorigin.New().PutYAML(t, `{apiVersion: kubevirt.io/v1, kind: VirtualMachine, metadata: {name: other, namespace: vms}}`,
+		rows := machinesOf(t, `{apiVersion: kubevirt.io/v1, kind: VirtualMachine, metadata: {name: other, namespace: vms}}`,
 			`{apiVersion: kubevirt.io/v1, kind: VirtualMachineInstance, metadata: {name: erp, namespace: vms}, status: {`+status+`}}`,
-			`{apiVersion: v1, kind: Pod, metadata: {name: launcher, namespace: vms, labels: {kubevirt.io/created-by: virtualmachineinstance-vms-erp}}, spec: {nodeName: a}}`).Answer(t, Of("")).Rows
+			`{apiVersion: v1, kind: Pod, metadata: {name: launcher, namespace: vms, labels: {kubevirt.io/created-by: virtualmachineinstance-vms-erp}}, spec: {nodeName: a}}`)
 		if m := rows[1].(*Machine); fmt.Sprint(m.Health, " ", m.Pod) != want {
 			t.Errorf("%s: %s %s", status, m.Health, m.Pod)
 		}
@@ -59,10 +61,15 @@ func TestInstances(t *testing.T) {
 
 func TestAMachineHasTheFaultOfItsInstance(t *testing.T) {
 	for phase, want := range map[string]string{"Failed": "down", "Succeeded": "resting"} {
-		rows := testorigin.New().PutYAML(t, `{apiVersion: kubevirt.io/v1, kind: VirtualMachine, metadata: {name: erp, namespace: vms}, status: {printableStatus: Stopped}}`,
-			`{apiVersion: kubevirt.io/v1, kind: VirtualMachineInstance, metadata: {name: erp, namespace: vms}, status: {phase: `+phase+`}}`).Answer(t, Of("")).Rows
+		rows := machinesOf(t, `{apiVersion: kubevirt.io/v1, kind: VirtualMachine, metadata: {name: erp, namespace: vms}, status: {printableStatus: Stopped}}`,
+			`{apiVersion: kubevirt.io/v1, kind: VirtualMachineInstance, metadata: {name: erp, namespace: vms}, status: {phase: `+phase+`}}`)
 		if got := rows[0].(*Machine).Health.String(); got != want {
 			t.Errorf("%s: %s, want %s", phase, got, want)
 		}
 	}
+}
+
+func machinesOf(t *testing.T, manifests ...string) []feed.Row {
+	origin := testorigin.New().PutYAML(t, manifests...)
+	return origin.Answer(t, Of(diagnosis.New(origin.Hub(t), nil), "")).Rows
 }

@@ -12,20 +12,19 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/component-helpers/storage/volume"
 	"k8s.io/utils/ptr"
 
 	"fathom/analysis/attach"
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
 	"fathom/analysis/kubelet"
 	"fathom/internal/coverage"
 	"fathom/internal/finding"
 	"fathom/internal/mask"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
+	"fathom/watchers/mounts"
 	"fathom/watchers/scan"
 )
 
@@ -62,9 +61,9 @@ type claim struct {
 	kinds.Meta
 	spec    corev1.PersistentVolumeClaimSpec
 	status  corev1.PersistentVolumeClaimStatus
-	verdict func(time.Time) finding.Verdict
-	pending *corev1.PersistentVolumeClaim // nil unless it waits for a volume
-	maker   string                        // who was asked to make its volume
+	class   string
+	pending bool   // it waits for a volume
+	maker   string // who was asked to make its volume
 }
 
 type snapshot struct {
@@ -78,14 +77,11 @@ type snapshot struct {
 }
 
 var (
-	asClaim = kinds.As(true, kinds.Whole, func(p *kinds.Projector, o *corev1.PersistentVolumeClaim) *claim {
-		fields, _ := runtime.DefaultUnstructuredConverter.ToUnstructured(o) // it has only fields that convert
-		c := &claim{Meta: p.Meta(&o.ObjectMeta), spec: o.Spec, status: o.Status, maker: o.Annotations[volume.AnnStorageProvisioner],
-			verdict: faults.OfObject(&unstructured.Unstructured{Object: fields}, Claims)}
-		if o.Status.Phase == corev1.ClaimPending && o.DeletionTimestamp == nil {
-			c.pending = o.DeepCopy()
+	asClaim = kinds.As(true, nil, func(p *kinds.Projector, o *corev1.PersistentVolumeClaim) *claim {
+		return &claim{
+			Meta: p.Meta(&o.ObjectMeta), spec: o.Spec, status: o.Status, maker: o.Annotations[volume.AnnStorageProvisioner],
+			class: volume.GetPersistentVolumeClaimClass(o), pending: o.Status.Phase == corev1.ClaimPending && o.DeletionTimestamp == nil,
 		}
-		return c
 	})
 	asClass    = kinds.Keep[storagev1.StorageClass](false)
 	asSnapshot = kinds.KeepCustom[snapshot](true)
@@ -100,14 +96,18 @@ type storage struct {
 }
 
 // Of asks for the claims of some namespaces. api is nil if no kubelet can be asked, and why then says so. The rows are each a *Claim.
-func Of(h *watchers.Hub, namespace string, api kubelet.Proxy, why string) scan.Question {
+func Of(service *diagnosis.Service, namespace string, api kubelet.Proxy, why string) scan.Question {
+	h := service.Hub()
+	verdicts := service.Subscribe(diagnosis.Demand{Namespace: namespace, Resources: []kinds.Resource{Claims}, Optional: true})
+
 	full := kubelet.Volumes(h, api)
 	full.Resource = "kubelet statistics"
 	full.Optional = true
 
 	watches := append([]scan.Watch{{Resource: claims, Namespace: namespace, As: asClaim, Needed: true}, {Resource: "pods", Namespace: namespace, As: attach.AsPod},
 		{Resource: Snapshots, Namespace: namespace, As: asSnapshot}, {Resource: classes, As: asClass}}, attach.Watches...)
-	return scan.Question{Watches: watches, Answer: func(ctx context.Context, l scan.Lists) (a scan.Answer) {
+	return scan.Question{Watches: watches, Verdicts: verdicts, Answer: func(ctx context.Context, l scan.Lists) (a scan.Answer) {
+		usage, lacksUsage := h.Mounts().Version(), verdicts.LacksUsage()
 		s := &storage{l, attach.Of(l), map[string]*storagev1.StorageClass{}, l.UnreadNamespaces("pods")}
 		snapshotsUnread := l.UnreadNamespaces(Snapshots)
 		for _, class := range scan.Rows[*kinds.Kept[storagev1.StorageClass]](l, classes) {
@@ -117,7 +117,7 @@ func Of(h *watchers.Hub, namespace string, api kubelet.Proxy, why string) scan.Q
 		rows, mounted := map[types.NamespacedName]*Claim{}, []string(nil)
 		for _, c := range scan.ByName(scan.Rows[*claim](l, claims)) {
 			key := types.NamespacedName{Namespace: c.Namespace, Name: c.Name}
-			rows[key] = s.follow(c, users[key])
+			rows[key] = s.follow(c, verdicts.Verdict(Claims, c), users[key])
 			rows[key].SnapshotsUnread = snapshotsUnread(c.Namespace)
 			a.Rows = append(a.Rows, rows[key])
 			for _, p := range users[key] {
@@ -135,6 +135,8 @@ func Of(h *watchers.Hub, namespace string, api kubelet.Proxy, why string) scan.Q
 		}
 		if left, _ := full.Turn(ctx, l, mounted); left > 0 {
 			a.Doing = fmt.Sprintf("%d/%d nodes", len(mounted)-left, len(mounted))
+		} else if lacksUsage || usage != h.Mounts().Version() { // the verdicts above do not know it yet
+			a.Doing = watchers.Checking
 		}
 		for _, node := range mounted {
 			if r := full.Of(node); r != nil && errors.Is(r.Err, coverage.ErrNotCollected) {
@@ -145,7 +147,7 @@ func Of(h *watchers.Hub, namespace string, api kubelet.Proxy, why string) scan.Q
 		}
 		for _, c := range rows {
 			if v, known := h.Mounts().Of(&c.Meta, c.status.Capacity.Storage().Value()); known {
-				c.Used, c.Verdict = v.Used(), faults.Filled(c.Verdict, c.Labels, c.status, v, l.Now)
+				c.showUsage(v)
 			}
 		}
 		if len(mounted) == kubelet.MostNodes {
@@ -159,6 +161,14 @@ func Of(h *watchers.Hub, namespace string, api kubelet.Proxy, why string) scan.Q
 	}}
 }
 
+func (c *Claim) showUsage(usage mounts.Volume) {
+	c.Used = usage.Used()
+
+	if usage.IsShared(c.status.Capacity.Storage().Value()) && c.Health == finding.Fine && c.Why == "" {
+		c.Why = "The USED column refers to the underlying file system, which may be shared."
+	}
+}
+
 // count adds a snapshot. The newest has to come first.
 func (c *Claim) count(x *kinds.Custom[snapshot]) {
 	c.Snapshots++
@@ -170,8 +180,8 @@ func (c *Claim) count(x *kinds.Custom[snapshot]) {
 }
 
 // follow puts together the row of a claim.
-func (s *storage) follow(c *claim, pods []*attach.Pod) *Claim {
-	r := &Claim{Meta: c.Meta, Verdict: c.verdict(s.Now), Class: ptr.Deref(c.spec.StorageClassName, ""), Volume: c.spec.VolumeName, Used: -1, status: &c.status}
+func (s *storage) follow(c *claim, verdict finding.Verdict, pods []*attach.Pod) *Claim {
+	r := &Claim{Meta: c.Meta, Verdict: verdict, Class: ptr.Deref(c.spec.StorageClassName, ""), Volume: c.spec.VolumeName, Used: -1, status: &c.status}
 	class := s.classes[r.Class]
 	if class != nil {
 		r.Driver = strings.TrimPrefix(class.Provisioner, "kubernetes.io/no-provisioner")
@@ -195,8 +205,8 @@ func (s *storage) follow(c *claim, pods []*attach.Pod) *Claim {
 	r.Attached = s.Attached(r.Volume)
 	unused := len(pods) == 0 && !s.podsUnread(c.Namespace)
 	switch {
-	case c.pending != nil:
-		r.Verdict = s.judgePending(r, c.pending, pods)
+	case c.pending:
+		r.Cause = s.wordForPending(c, verdict, pods)
 	case c.status.AllocatedResourceStatuses[corev1.ResourceStorage] == corev1.PersistentVolumeClaimNodeResizePending && unused:
 		r.Why += " Start a pod that mounts the PVC to finish the resize."
 	case r.Health == finding.Fine && unused:
@@ -204,14 +214,12 @@ func (s *storage) follow(c *claim, pods []*attach.Pod) *Claim {
 	}
 	for _, p := range pods {
 		if s.Lost(p.Node) && r.Health == finding.Fine {
-			r.Verdict = finding.Verdict{Finding: finding.Finding{Cause: faults.NodeLost, Why: "Pod " + p.Name + " mounts the PVC on node " + p.Node + ", which has stopped posting status."}}
+			r.Verdict = finding.Verdict{Finding: finding.Finding{Cause: diagnosis.NodeLost, Why: "Pod " + p.Name + " mounts the PVC on node " + p.Node + ", which has stopped posting status."}}
 		}
 	}
-	if o := s.Obstacle(r.Volume, pods); o != nil && !r.Health.IsFault() {
-		r.Verdict = faults.Obstructed(o, s.Now)
-	}
 
-	if gap := s.gapOf(c, pods); gap != "" && r.Health == finding.Fine {
+	isUnexplained := r.Health == finding.Unknown && r.Cause == ""
+	if gap := s.gapOf(c, pods); gap != "" && (r.Health == finding.Fine || isUnexplained) {
 		r.Verdict = finding.Is(finding.Unknown, "bound")
 		r.Why = gap
 	}
@@ -219,35 +227,23 @@ func (s *storage) follow(c *claim, pods []*attach.Pod) *Claim {
 	return r
 }
 
-// judgePending asks the evaluator, and uses this view's word for the state.
-func (s *storage) judgePending(row *Claim, claim *corev1.PersistentVolumeClaim, pods []*attach.Pod) finding.Verdict {
-	className := volume.GetPersistentVolumeClaimClass(claim)
+// wordForPending returns this view's word for the state. The list of PVCs has others, and scripts may rely on both.
+func (s *storage) wordForPending(c *claim, verdict finding.Verdict, pods []*attach.Pod) string {
+	isClassAbsent := c.class != "" && s.classes[c.class] == nil && !s.Unread(classes)
+	isUnbound := verdict.Cause == diagnosis.Volume || verdict.Cause == ""
 
-	pending := faults.PendingClaim{Claim: claim, Pods: pods, Class: s.classes[className], ClassUnread: s.WhyUnread(classes)}
-	pending.Volumes = func() *attach.Storage {
-		if s.Unread(volumes) {
-			return nil
-		}
-		return s.Storage
+	switch {
+	case verdict.Health == finding.Resting && len(pods) == 0:
+		return "waits for a pod"
+	case verdict.Health == finding.Resting:
+		return "waits for a node"
+	case verdict.Health == finding.Unknown && verdict.Cause == "":
+		return "no volume yet"
+	case isUnbound && !isClassAbsent:
+		return "no volume"
+	default:
+		return verdict.Cause
 	}
-	if s.podsUnread(claim.Namespace) {
-		pending.PodsUnread = s.WhyUnread("pods")
-	}
-
-	verdict, explained := pending.Verdict(s.Now)
-	if !explained {
-		verdict = row.Verdict
-	}
-	if !explained && row.Driver != "" && row.Volume == "" {
-		verdict.Why = "Provisioner " + row.Driver + " has not created a volume. Check the PVC's events (v)."
-	}
-
-	classAbsent := className != "" && pending.Class == nil && pending.ClassUnread == ""
-	if !classAbsent && (verdict.Cause == faults.Volume || verdict.Cause == "") {
-		verdict.Cause = "no volume"
-	}
-
-	return verdict
 }
 
 // gapOf says what could not be read and may hide a fault of a bound PVC, or returns "".

@@ -11,8 +11,7 @@ import (
 
 	storagev1 "k8s.io/api/storage/v1"
 
-	"fathom/analysis/faults"
-	"fathom/analysis/incidents"
+	"fathom/analysis/diagnosis"
 	"fathom/cluster"
 	"fathom/internal/finding"
 	"fathom/internal/run"
@@ -48,9 +47,9 @@ func TestClaims(t *testing.T) {
 	for want, objects := range map[string][]string{
 		"down no driver CSI driver ebs is not registered on node d":                          {gp2, pod("db", "d", waits)},
 		"down no node Pod db is unschedulable: the volume requires a node with zone in [b].": {gp2, unplaced("db", "had volume node affinity conflict")},
-		"down no node Pod new":                               {gp2, unplaced("new", "didn't match PersistentVolume's node affinity")},
-		"down no volume Provisioner ebs.csi.aws.com has not": {late, unbound("volume.kubernetes.io/selected-node: a, volume.kubernetes.io/storage-provisioner: ebs.csi.aws.com")},
-		"progressing no driver":                              {pod("db", "c", waits), `{apiVersion: v1, kind: Node, metadata: {name: c, creationTimestamp: "` + time.Now().Add(time.Hour).Format(time.RFC3339) + `"}}`},
+		"down no node Pod new": {gp2, unplaced("new", "didn't match PersistentVolume's node affinity")},
+		"down no volume The PVC is not bound yet. Provisioner ebs.csi.aws.com reports no": {late, unbound("volume.kubernetes.io/selected-node: a, volume.kubernetes.io/storage-provisioner: ebs.csi.aws.com")},
+		"progressing no driver": {pod("db", "c", waits), `{apiVersion: v1, kind: Node, metadata: {name: c, creationTimestamp: "` + time.Now().Add(time.Hour).Format(time.RFC3339) + `"}}`},
 
 		"fine  ":                    {pod("db", "a", "phase: Running"), attached("pv", "a", "attached: true")},
 		"unknown node lost Pod old": {pod("old", "b", "phase: Running"), `{apiVersion: v1, kind: Node, metadata: {name: b}, status: {conditions: [{type: Ready, status: Unknown}]}}`},
@@ -59,7 +58,7 @@ func TestClaims(t *testing.T) {
 		"down no scheduler Pod db sets":            {late, unbound(""), pod("db", "a", waits)},
 		"fine unused ":                             nil,
 		"resting waits for a node Pod db":          {late, unbound(""), pod("db", "", waits)},
-		"down no volume Provisioner ebs has not":   {late, unbound("volume.kubernetes.io/selected-node: a"), pod("db", "", waits)},
+		"down no volume The PVC is not bound yet. The provisioner for StorageClass gp3 reports no": {late, unbound("volume.kubernetes.io/selected-node: a"), pod("db", "", waits)},
 		"down on another node Pod new needs the volume on node a, but it is still attached to b and used by pod old. Node b is unreachable": {pod("new", "a", waits), pod("old", "b", "phase: Running"),
 			attached("pv", "b", "attached: true"), `{apiVersion: v1, kind: Node, metadata: {name: b}, status: {conditions: [{type: Ready, status: Unknown}]}}`},
 		"down no driver CSI driver ebs is not registered on node c": {pod("db", "c", waits)},
@@ -73,7 +72,7 @@ func TestClaims(t *testing.T) {
 		"degraded volume Resize failed. Capacity 10Gi, requested 20Gi; file system expansion failed":        {claimWith("20Gi", "allocatedResourceStatuses: {storage: NodeResizeInfeasible}")},
 	} {
 		o := testorigin.New().PutYAML(t, append([]string{disk, driver, claimWith("10Gi", "")}, objects...)...)
-		c := o.Answer(t, Of(o.Hub(t), "", nil, "")).Rows[0].(*Claim)
+		c := o.Answer(t, Of(diagnosis.New(o.Hub(t), nil), "", nil, "")).Rows[0].(*Claim)
 		if got := fmt.Sprint(c.Health, " ", c.Cause, " ", c.Why); !strings.HasPrefix(got, want) {
 			t.Errorf("%s\nwant %s", got, want)
 		}
@@ -85,7 +84,7 @@ func TestClaims(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v, _ := faults.Once(t.Context(), h, Claims, nil, object, time.Now()); v.Health != c.Health || v.Health.IsFault() && !strings.HasPrefix(v.Why, c.Why) {
+		if v, _ := diagnosis.New(h, nil).Inspect(t.Context(), diagnosis.Object{Of: Claims, Whole: object}, time.Now()); v.Health != c.Health || v.Health.IsFault() && !strings.HasPrefix(v.Why, c.Why) {
 			t.Errorf("the other views say %+v\nwant %s", v, want)
 		}
 	}
@@ -101,7 +100,7 @@ func TestAVolumeOnAnotherNodeExplainsItsPod(t *testing.T) {
 			`{apiVersion: storage.k8s.io/v1, kind: VolumeAttachment, metadata: {name: at}, spec: {attacher: ebs, nodeName: b, source: {persistentVolumeName: pv}}, status: {attached: true}}`).Hub(t)
 		g := run.NewGroup(t.Context(), nil)
 		defer g.Stop()
-		search := new(incidents.Engine).Open(g, incidents.Cluster{Hub: h}, incidents.Scope{Namespace: "x"}, nil)
+		search := diagnosis.New(h, nil).Incidents(g, diagnosis.Scope{Namespace: "x"}, nil)
 		defer search.Close()
 		list := search.Feed(feed.Query{})
 		defer list.Close()
@@ -109,8 +108,8 @@ func TestAVolumeOnAnotherNodeExplainsItsPod(t *testing.T) {
 		if n := list.Snapshot().Len(); n != 1 {
 			t.Fatalf("%d faults, want 1", n)
 		}
-		f := list.Snapshot().Row(0).(*incidents.Entry)
-		if preview, _ := faults.Once(t.Context(), h, f.Of, f.Row, nil, time.Now()); f.Name != "db" || f.Why != want || preview.Why != want {
+		f := list.Snapshot().Row(0).(*diagnosis.Entry)
+		if preview, _ := diagnosis.New(h, nil).Inspect(t.Context(), diagnosis.Object{Of: f.Of, Row: f.Row}, time.Now()); f.Name != "db" || f.Why != want || preview.Why != want {
 			t.Errorf("%s: %s\nits preview: %s\nwant %s", f.Name, f.Why, preview.Why, want)
 		}
 	})
@@ -122,7 +121,7 @@ func TestAViewerSeesNoFaultInAClaimThatWaits(t *testing.T) {
 		o := testorigin.New().PutYAML(t, `{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data, namespace: x, annotations: {`+annotations+`}},
 			spec: {storageClassName: gp3}, status: {phase: Pending}}`)
 		o.Deny(kinds.Resource{GVR: storagev1.SchemeGroupVersion.WithResource("storageclasses"), Kind: "StorageClass"})
-		c := o.Answer(t, Of(o.Hub(t), "x", nil, "")).Rows[0].(*Claim)
+		c := o.Answer(t, Of(diagnosis.New(o.Hub(t), nil), "x", nil, "")).Rows[0].(*Claim)
 		if got := fmt.Sprint(c.Health, " ", c.Cause); got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
@@ -136,7 +135,7 @@ func TestSnapshots(t *testing.T) {
 			spec: {source: {persistentVolumeClaimName: data}}, status: {readyToUse: true}}`, year)
 	}
 	o := testorigin.New().PutYAML(t, claimWith("10Gi", ""), taken(2019), taken(2021), strings.Replace(taken(2022), "readyToUse: true", "error: {message: quota}", 1))
-	if c := o.Answer(t, Of(o.Hub(t), "", nil, "")).Rows[0].(*Claim); c.Snapshots != 2 || c.Usable != 1 || c.Latest.Year() != 2021 || c.Why != "The latest snapshot failed: quota" {
+	if c := o.Answer(t, Of(diagnosis.New(o.Hub(t), nil), "", nil, "")).Rows[0].(*Claim); c.Snapshots != 2 || c.Usable != 1 || c.Latest.Year() != 2021 || c.Why != "The latest snapshot failed: quota" {
 		t.Errorf("%+v", c)
 	}
 }
@@ -189,7 +188,7 @@ func TestHowFull(t *testing.T) {
 		{claimWith("10Gi", "accessModes: [ReadWriteMany]"), `"usedBytes":1000000000,"availableBytes":9000000000,"inodes":52,"inodesFree":0`, "10 fine "},
 		{bound, `"usedBytes":96000000000000,"availableBytes":4000000000000`, "96 fine " + shared},
 		{claimWith("20Gi", growing), full, "100 degraded The volume has no space left. Capacity 10Gi, requested 20Gi: the storage backend is expanding the volume."},
-		{claimWith("20Gi", "allocatedResourceStatuses: {storage: NodeResizeInfeasible}"), full, "100 degraded Resize failed. Capacity 10Gi, requested 20Gi; file system expansion failed on the node."},
+		{claimWith("20Gi", "allocatedResourceStatuses: {storage: NodeResizeInfeasible}"), full, "100 degraded Resize failed. Capacity 10Gi, requested 20Gi; file system expansion failed on the node. The controller reports no reason."},
 		{bound, `"usedBytes":91000000000,"availableBytes":9000000000`, "91 fine " + shared},
 		{bound, `"usedBytes":91000000000,"availableBytes":0`, "100 degraded The underlying file system has no space left."},
 		{bound, `"usedBytes":1000000000,"availableBytes":9223372035853727232`, "1 fine " + shared},
@@ -199,24 +198,24 @@ func TestHowFull(t *testing.T) {
 			<-time.After(time.Until(time.Date(2021, 1, 1, 0, 0, 0, 0, time.UTC))) // the clock of a bubble begins before the claim was made
 			o := testorigin.New().PutYAML(t, disk, c.claim, `{apiVersion: v1, kind: Pod, metadata: {name: db, namespace: x},
 				spec: {nodeName: a, volumes: [{name: v, persistentVolumeClaim: {claimName: data}}]}, status: {phase: Running}}`)
-			row := o.Answer(t, Of(o.Hub(t), "", stats{said: c.said}, "")).Rows[0].(*Claim)
+			row := o.Answer(t, Of(diagnosis.New(o.Hub(t), nil), "", stats{said: c.said}, "")).Rows[0].(*Claim)
 			if got := fmt.Sprint(row.Used, " ", row.Health, " ", row.Why); got != c.want {
 				t.Errorf("%s: %s, want %s", c.said, got, c.want)
 			}
 			g := run.NewGroup(t.Context(), nil)
 			defer g.Stop()
-			search := new(incidents.Engine).Open(g, incidents.Cluster{Hub: o.Hub(t)}, incidents.Scope{Namespace: "x"}, &faults.Request{Kubelets: &faults.Kubelets{API: stats{said: c.said}}})
+			search := diagnosis.New(o.Hub(t), nil).Incidents(g, diagnosis.Scope{Namespace: "x"}, &diagnosis.Request{Kubelets: &diagnosis.Kubelets{API: stats{said: c.said}}})
 			defer search.Close()
 			list := search.Feed(feed.Query{})
 			defer list.Close()
 			<-time.After(30 * time.Second)
 			var found []finding.Verdict
 			for all, i := list.Snapshot(), 0; i < all.Len(); i++ {
-				if f := all.Row(i).(*incidents.Entry); f.Of == Claims {
+				if f := all.Row(i).(*diagnosis.Entry); f.Of == Claims {
 					found = append(found, f.Verdict)
 				}
 			}
-			if row.Health.IsFault() != (len(found) > 0) || len(found) > 1 || found != nil && (found[0].Cause != row.Cause || !strings.HasPrefix(found[0].Why, row.Why)) { // :faults adds what events say
+			if row.Health.IsFault() != (len(found) > 0) || len(found) > 1 || found != nil && (found[0].Cause != row.Cause || found[0].Why != row.Why) {
 				t.Errorf("%s: the faults are %+v, and the row says %+v", c.said, found, row.Verdict)
 			}
 		})
@@ -226,7 +225,7 @@ func TestHowFull(t *testing.T) {
 func TestAClaimIsOnlyBoundIfPodsAreUnknown(t *testing.T) {
 	o := testorigin.New().PutYAML(t, claimWith("10Gi", ""))
 	o.Deny(kinds.ResourceOf(kinds.Pods()))
-	if c := o.Answer(t, Of(o.Hub(t), "x", nil, "")).Rows[0].(*Claim); c.Cause != "bound" {
+	if c := o.Answer(t, Of(diagnosis.New(o.Hub(t), nil), "x", nil, "")).Rows[0].(*Claim); c.Cause != "bound" {
 		t.Errorf("%+v", c.Verdict)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/kubernetes/scheme"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
 	"fathom/analysis/refs"
 	"fathom/cluster"
 	"fathom/internal/coverage"
@@ -22,17 +22,16 @@ import (
 	"fathom/watchers/stored"
 )
 
-// others reads in turn what is not watched: objects of all other kinds, and what pods refer to.
+// others reads what is not watched: objects of all other kinds, and what pods refer to.
 type others struct {
 	scan.Scanner[kind]
-	faults faults.Finder
-	asked  schema.GroupResource // all objects of this resource are kept
+	asked schema.GroupResource // all objects of this resource are kept
 }
 
 // kind is what is kept of a kind.
 type kind struct {
 	objects []scanned
-	judged  faults.Scanned
+	partial bool // only some namespaces could be read
 }
 
 // scanned is what is kept of an object.
@@ -57,10 +56,10 @@ var config = []string{"ConfigMap", "Secret", "PersistentVolumeClaim", "ServiceAc
 func isConfig(x id) bool { return x.Group == "" && slices.Contains(config, x.Kind) }
 
 func newOthers(h *watchers.Hub, of Of) *others {
-	o := &others{asked: of.GVR.GroupResource(), faults: faults.NewFinder(h, of.Namespace)}
-	o.faults.KeepAll = true
+	o := &others{asked: of.GVR.GroupResource()}
+	o.Follows = true
 	o.Hub, o.Namespace, o.Scan = h, of.Namespace, o.look
-	o.Order = scan.Order{First: first, Last: []string{"services", "pods"}, Never: never} // these wait for the list of pods
+	o.Order = scan.Order{First: first, Last: []string{"pods"}, Never: never}
 	return o
 }
 
@@ -84,30 +83,29 @@ func (o *others) each(ctx context.Context, of kinds.Resource, selection string, 
 // look reads all objects of a kind.
 func (o *others) look(ctx context.Context, res cluster.Resource) (k kind, err error) {
 	of, selections := kinds.Discovered(res), []string{o.Namespace}
+	if !diagnosis.Judged(of) || of.GVR == kinds.Pods() || of.GVR == kinds.Jobs() { // the diagnosis keeps all others anyway
+		ctx = watchers.Uncached(ctx)
+	}
+
 	switch of.GVR {
-	case kinds.Services():
-		k.judged, err = o.faults.ScanKind(ctx, of)
-		return k, err
+	case kinds.Services(): // they are watched, but a result tells that a missing one does not exist
+		return k, nil
 	case kinds.Pods():
 		selections = o.withOwnUses(ctx)
 	}
 
-	isJudged := faults.Judged(of)
-	k.judged, err = o.faults.JudgeObjects(ctx, of, func(judge func(watchers.Object)) (err error) {
-		for _, selection := range selections {
-			err = errors.Join(err, o.each(ctx, of, selection, func(obj watchers.Object) {
-				x := o.take(of, obj)
-				if x.object != nil || len(x.uses) > 0 {
-					k.objects = append(k.objects, x)
-				}
-				if x.object != nil || isJudged {
-					judge(obj)
-				}
-			}))
-		}
-		return err
-	})
+	for _, selection := range selections {
+		err = errors.Join(err, o.each(ctx, of, selection, func(obj watchers.Object) {
+			if x := o.take(of, obj); x.object != nil || len(x.uses) > 0 {
+				k.objects = append(k.objects, x)
+			}
+		}))
+	}
 
+	hasSome := len(k.objects) > 0 || coverage.CoveredBy(err) != nil
+	if k.partial = hasSome && coverage.IsWithheld(err); k.partial {
+		return k, nil
+	}
 	return k, err
 }
 
@@ -153,10 +151,9 @@ func (o *others) take(of kinds.Resource, obj watchers.Object) scanned {
 
 // graph returns a graph with the objects that were read.
 func (o *others) graph(now time.Time) *graph {
-	g, results, judged := newGraph(), o.Results(), map[string]scan.Result[faults.Scanned]{}
-	for name, r := range results {
-		judged[name] = scan.Result[faults.Scanned]{Found: r.Found.judged, Err: r.Err}
-		if !r.At.IsZero() && r.Err == nil && r.Found.judged.Complete() {
+	g, results := newGraph(), o.Results()
+	for _, r := range results {
+		if !r.At.IsZero() && r.Err == nil && !r.Found.partial {
 			g.Read[schema.GroupKind{Group: r.Resource.Group, Kind: r.Resource.Kind}] = r.Resource.Namespaced
 		}
 	}
@@ -168,6 +165,6 @@ func (o *others) graph(now time.Time) *graph {
 			}
 		}
 	}
-	g.verdicts, g.now = o.faults.Verdicts(now, judged), now
+	g.now = now
 	return g
 }

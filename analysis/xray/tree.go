@@ -10,10 +10,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/utils/ptr"
 
-	"fathom/analysis/faults"
 	"fathom/analysis/refs"
 	"fathom/internal/finding"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
 
@@ -30,9 +30,9 @@ type link struct {
 // graph contains the objects, and what is known of their states.
 type graph struct {
 	*refs.Graph
-	states   map[id]string // of objects without a typed row
-	verdicts *faults.Verdicts
-	now      time.Time
+	states  map[id]string // of objects without a typed row
+	verdict func(kinds.Resource, feed.Row) finding.Verdict
+	now     time.Time
 }
 
 func newGraph() *graph {
@@ -200,7 +200,7 @@ func (g *graph) node(l link) *Node {
 		return n
 	}
 	n := &Node{Meta: *kinds.MetaOf(x.Row), Of: x.Of, Row: x.Row, How: l.how}
-	n.Verdict = g.verdicts.Of(x.Of, x.Row)
+	n.Verdict = g.verdict(x.Of, x.Row)
 	n.State = g.stateOf(l.to, n)
 	return n
 }

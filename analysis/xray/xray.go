@@ -7,7 +7,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
+	"fathom/cluster"
 	"fathom/internal/finding"
 	"fathom/internal/run"
 	"fathom/watchers"
@@ -50,21 +51,28 @@ func (n *Node) Same(o *Node) bool {
 
 // finder builds the tree.
 type finder struct {
-	*faults.Judge
 	*others
-	of Of
+	verdicts *diagnosis.Subscription
+	of       Of
 }
 
 // Open starts looking.
-func Open(g *run.Group, h *watchers.Hub, of Of) *scan.Asked {
-	o := newOthers(h, of)
-	f := finder{o.faults.Judge, o, of}
-	return scan.Analyze(g, f, &f.Scanner)
+func Open(g *run.Group, service *diagnosis.Service, of Of) *scan.Asked {
+	f := finder{others: newOthers(service.Hub(), of), of: of}
+	f.verdicts = service.Subscribe(diagnosis.Demand{Namespace: of.Namespace, Workloads: true, Kinds: func(cluster.Resource) bool { return true }})
+
+	question := scan.QuestionOf(f, &f.Scanner)
+	question.Verdicts = f.verdicts
+
+	return scan.Ask(g, service.Hub(), nil, question)
 }
+
+// Take implements [scan.Analyzer]. Each looks at all rows instead.
+func (f finder) Take(watchers.Inputs) {}
 
 // Keys implements [scan.Analyzer].
 func (f finder) Keys() []watchers.Key {
-	keys := f.Judge.Keys()
+	keys := f.verdicts.Keys()
 	for _, gvr := range []schema.GroupVersionResource{kinds.CronJobs(), kinds.Services(), kinds.Ingresses()} {
 		keys = append(keys, watchers.Key{GVR: gvr, Namespace: f.of.Namespace})
 	}
@@ -74,6 +82,7 @@ func (f finder) Keys() []watchers.Key {
 // Each implements [scan.Analyzer].
 func (f finder) Each(in watchers.Inputs, put func(*Node)) {
 	t := f.graph(in.AsOf())
+	t.verdict = f.verdicts.Verdict
 	for _, k := range f.Keys() {
 		if !in.State(k).Conclusive() { // an object without a row may exist
 			delete(t.Read, schema.GroupKind{Group: k.GVR.Group, Kind: kinds.ResourceOf(k.GVR).Kind})

@@ -7,10 +7,12 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
 	"fathom/analysis/refs"
 	"fathom/internal/finding"
+	"fathom/internal/testutil/testorigin"
 	"fathom/watchers"
+	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
 
@@ -23,15 +25,19 @@ func resource(kind string) kinds.Resource {
 func owner(kind, name string) id { return id{Group: "apps", Kind: kind, Namespace: "shop", Name: name} }
 
 // judged returns an empty graph, in which objects are judged by their own rows.
-func judged() *graph {
+func judged(t *testing.T) *graph {
 	g := newGraph()
-	g.verdicts = faults.NewJudge("").Verdicts(g.now, nil)
+	service := diagnosis.New(testorigin.New().Hub(t), nil)
+	g.verdict = func(of kinds.Resource, row feed.Row) finding.Verdict {
+		verdict, _ := service.Inspect(t.Context(), diagnosis.Object{Of: of, Row: row}, g.now)
+		return verdict
+	}
 	return g
 }
 
 // shop is a Deployment with all that can belong to it, and a StatefulSet.
-func shop() *graph {
-	g := judged()
+func shop(t *testing.T) *graph {
+	g := judged(t)
 	g.Read[schema.GroupKind{Kind: "Secret"}], g.Read[schema.GroupKind{Kind: "ConfigMap"}] = true, true
 	meta := func(name string) kinds.Meta {
 		return kinds.Meta{UID: name, Namespace: "shop", Name: name, Labels: "app=web"}
@@ -79,7 +85,7 @@ func TestTree(t *testing.T) {
 			kind, name, _ := strings.Cut(of, "/")
 			var got []string
 			seen := map[string]bool{}
-			for _, n := range shop().tree(Of{Resource: resource(kind), Namespace: "shop", Name: name}) {
+			for _, n := range shop(t).tree(Of{Resource: resource(kind), Namespace: "shop", Name: name}) {
 				line := n.Prefix + n.Name
 				if n.State != "" && n.State != "0/0" && n.Health != finding.Fine && n.State != watchers.Checking {
 					line += ": " + n.State
@@ -99,7 +105,7 @@ func TestTree(t *testing.T) {
 // All objects of a kind have a tree each.
 func TestTreesOfAKind(t *testing.T) {
 	var roots []string
-	for _, n := range shop().tree(Of{Resource: kinds.ResourceOf(kinds.Services()), Namespace: "shop"}) {
+	for _, n := range shop(t).tree(Of{Resource: kinds.ResourceOf(kinds.Services()), Namespace: "shop"}) {
 		if n.Prefix == "" {
 			roots = append(roots, n.Name)
 		}
@@ -113,7 +119,7 @@ func TestTreesOfAKind(t *testing.T) {
 func TestNameInSeveralNamespaces(t *testing.T) {
 	deployment := kinds.ResourceOf(kinds.Deployments())
 	for name, want := range map[string]string{"web": "data/web shop/web", "db": "shop/db", "gone": "/gone"} {
-		g := judged()
+		g := judged(t)
 		for _, at := range []kinds.Meta{{Namespace: "shop", Name: "web"}, {Namespace: "shop", Name: "db"}, {Namespace: "data", Name: "web"}} {
 			g.AddRows(deployment, &kinds.WorkloadRow{Meta: at, Kind: "Deployment"})
 		}
@@ -129,7 +135,7 @@ func TestNameInSeveralNamespaces(t *testing.T) {
 
 // Each pod with a fault says what is wrong with it, not only the one that explains its workload.
 func TestPodsWithTheSameFault(t *testing.T) {
-	g := judged()
+	g := judged(t)
 	of := kinds.ResourceOf(kinds.Pods())
 	for _, name := range []string{"web-a", "web-b"} {
 		g.AddRows(of, &kinds.PodRow{Meta: kinds.Meta{Namespace: "shop", Name: name}, PodTemplate: &kinds.PodTemplate{Workload: owner("Deployment", "web")},
@@ -144,7 +150,7 @@ func TestPodsWithTheSameFault(t *testing.T) {
 
 // Two objects can have the same kind and name, if their kinds are of different groups. What is done in the tree must not happen to the other.
 func TestKindsOfTheSameName(t *testing.T) {
-	g := shop()
+	g := shop(t)
 	knative := kinds.Resource{GVR: schema.GroupVersionResource{Group: "serving.knative.dev", Resource: "services"}, Kind: "Service"}
 	front := &watchers.TableRow{Meta: kinds.Meta{UID: "knative", Namespace: "shop", Name: "front"}}
 	g.Add(&refs.Object{Of: knative, Row: front})
@@ -157,7 +163,7 @@ func TestKindsOfTheSameName(t *testing.T) {
 
 // An owner that is in no namespace is found from all namespaces, and each row has an ID of its own.
 func TestOwnerWithoutANamespace(t *testing.T) {
-	g, tenants, deployments := judged(), kinds.Resource{GVR: schema.GroupVersionResource{Group: "example.io", Resource: "tenants"}, Kind: "Tenant"}, kinds.ResourceOf(kinds.Deployments())
+	g, tenants, deployments := judged(t), kinds.Resource{GVR: schema.GroupVersionResource{Group: "example.io", Resource: "tenants"}, Kind: "Tenant"}, kinds.ResourceOf(kinds.Deployments())
 	tenant := id{Group: "example.io", Kind: "Tenant", Name: "acme"}
 	g.Read[tenant.GroupKind()] = false
 	g.Add(&refs.Object{Of: tenants, Row: &watchers.TableRow{Meta: kinds.Meta{Name: "acme"}}})

@@ -9,7 +9,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/pflag"
 
@@ -232,9 +231,7 @@ func printMerged(ctx context.Context, f *flags, what printing, contexts []string
 	}
 
 	process := app.NewProcess(theme.New(theme.Options{NoColor: true}), version)
-	if end, ok := ctx.Deadline(); ok {
-		process.Patience = time.Until(end)
-	}
+	process.Patience = patienceOf(ctx)
 
 	env := newMergedEnv(process, run.NewGroup(ctx, onPanic), nil, nil)
 	defer closeMembers(env)

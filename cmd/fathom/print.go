@@ -94,7 +94,12 @@ func newPrint(f *flags) *cobra.Command {
 				return err
 			}
 
-			return within(cmd.Context(), timeout, overtime, func(ctx context.Context) error {
+			limit := within
+			if !cmd.Flags().Changed("timeout") && timeout == stallTimeout {
+				limit = whileAdvancing
+			}
+
+			return limit(cmd.Context(), timeout, overtime, func(ctx context.Context) error {
 				if contexts == nil {
 					what.context, what.line = f.selectOneContext(what.line)
 					return printView(ctx, f, what)
@@ -112,13 +117,16 @@ func newPrint(f *flags) *cobra.Command {
 	cmd.Flags().StringVar(&subresource, "subresource", "", "subresource for can-i and who-can, such as log")
 	cmd.Flags().StringVar(&since, "since", "", "where the timeline or the audit log begins: a duration such as 1h, or a time such as 14:05")
 	cmd.Flags().StringSliceVar(&columns, "columns", nil, "columns to print, by header or JSON field, such as name,status,createdAt")
-	cmd.Flags().DurationVar(&timeout, "timeout", 10*time.Second, "how long to wait for the servers")
+	cmd.Flags().DurationVar(&timeout, "timeout", stallTimeout, "deadline for the command; without the flag, it fails after this long without progress")
 	cmd.Flags().StringVar(&f.workDir, "work-dir", "", workDirUsage)
 	f.addSource(cmd.Flags(), stored.API)
 	f.addContexts(cmd.Flags())
 	f.addAuditLog(cmd.Flags())
 	return cmd
 }
+
+// stallTimeout is how long servers may deliver nothing new, without --timeout.
+const stallTimeout = 10 * time.Second
 
 // Without --timeout, a file or a history may take this long to open, and then to be printed. The flag's default is meant for servers.
 const (
@@ -168,9 +176,7 @@ func printView(ctx context.Context, f *flags, what printing) error {
 		ctx, stop = context.WithTimeout(ctx, what.afterOpening)
 		defer stop()
 	}
-	if end, ok := ctx.Deadline(); ok { // --timeout is for the whole command
-		env.Patience = time.Until(end)
-	}
+	env.Patience = patienceOf(ctx)
 	cat := f.printCatalog(env)
 	ref, err := resolve(ctx, cat, line, f.namespace(c, nil))
 	if err != nil {

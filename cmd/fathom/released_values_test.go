@@ -83,7 +83,9 @@ func (o offered) addEnumerations(t *testing.T) {
 	for _, list := range []struct{ label, dir, identifiers string }{
 		{"host cause or part", "analysis/outage", `^[A-Z]`},
 		{"findings kind", "watchers/etcd", `^Found`},
-		{"faults cause", "analysis/faults", `^(\w*Cause|crashLoop|doesNotStart|NodeLost|StuckDeletion|NoNodeFits|MissingPods|Volume)$`},
+		{"faults cause", "analysis/diagnosis/internal/rules/*", `^\w*Cause$`},
+		{"faults cause", "analysis/diagnosis/internal/engine", `^Cause$`},
+		{"faults cause", "analysis/diagnosis/internal/rules", `^(\w*Cause|CrashLoop|DoesNotStart|NodeLost|StuckDeletion|NoNodeFits|MissingPods|Volume)$`},
 		{"faults cause", "analysis/status", `^Cause$`},
 		{"timeline type", "analysis/history", `^(Creation|Update|Deletion|Rollout|Scaling|Restart|PodChurn|NodeStatus|Helm|Election|Action|Gap)$`},
 		{"timeline source", "analysis/history", `^From[A-Z]`},

@@ -11,6 +11,7 @@ import (
 
 	"fathom/internal/run"
 	"fathom/internal/safe"
+	"fathom/internal/stall"
 )
 
 // overtime is how much longer than its timeout a command may take to clean up. It makes sure that every command ends
@@ -20,8 +21,31 @@ const overtime = 700 * time.Millisecond
 // within runs a command with a timeout, plus some time to clean up. The context ends after the timeout or with a
 // signal. If the command does not return in time, within returns anyway.
 func within(ctx context.Context, timeout, overtime time.Duration, command func(context.Context) error) error {
+	return limited(ctx, context.WithTimeoutCause, timeout, overtime, command)
+}
+
+// whileAdvancing is like within, but the timeout begins anew whenever a first read advances.
+func whileAdvancing(ctx context.Context, timeout, overtime time.Duration, command func(context.Context) error) error {
+	return limited(ctx, stall.WithLimit, timeout, overtime, command)
+}
+
+// patienceOf returns how long one read of a command may take, or 0 for the default.
+func patienceOf(ctx context.Context) time.Duration {
+	if end, ok := ctx.Deadline(); ok { // --timeout is for the whole command
+		return time.Until(end)
+	}
+	if stall.IsWatched(ctx) {
+		return openTimeout
+	}
+
+	return 0
+}
+
+type timeLimit func(ctx context.Context, timeout time.Duration, cause error) (context.Context, context.CancelFunc)
+
+func limited(ctx context.Context, limit timeLimit, timeout, overtime time.Duration, command func(context.Context) error) error {
 	return untilSignal(ctx, func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("timed out after %v (--timeout)", timeout))
+		ctx, cancel := limit(ctx, timeout, fmt.Errorf("timed out after %v (--timeout)", timeout))
 		defer cancel()
 		done := make(chan error, 1)
 		go func() { done <- command(ctx) }()

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"fathom/analysis/incidents"
+	"fathom/analysis/diagnosis"
 	"fathom/theme"
 	"fathom/views"
 	"fathom/views/kube"
@@ -219,7 +219,7 @@ func (s *survey) findWorstFault() {
 	s.row.search, s.row.faults, s.row.worst = found.State, found.Len(), ""
 
 	if found.Len() > 0 {
-		fault := found.Row(0).(*incidents.Entry)
+		fault := found.Row(0).(*diagnosis.Entry)
 		object := strings.TrimPrefix(fault.Namespace+"/"+fault.Name, "/")
 
 		s.row.worst = fmt.Sprintf("%s: %s %s", fault.Cause, fault.Of.Kind, object)

@@ -6,9 +6,8 @@ import (
 	tea "charm.land/bubbletea/v2"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
 	"fathom/analysis/helm"
-	"fathom/analysis/incidents"
 	"fathom/analysis/kubelet"
 	"fathom/keymap"
 	"fathom/theme"
@@ -20,20 +19,15 @@ import (
 	"fathom/watchers/kinds"
 )
 
-// Diagnosed returns what the diagnosis of a cluster reads.
-func Diagnosed(env *views.Env) incidents.Cluster {
-	return incidents.Cluster{Hub: env.Hub, Source: env.Source}
-}
-
 // WatchIncidents is for a view in which nobody has asked to read logs or Secrets, or to call kubelets.
-func WatchIncidents(env *views.Env, namespace string) *incidents.View {
-	return env.Incidents.Open(env.Group, Diagnosed(env), incidents.Scope{Namespace: namespace}, nil)
+func WatchIncidents(env *views.Env, namespace string) *diagnosis.Incidents {
+	return env.Diagnosis().Incidents(env.Group, diagnosis.Scope{Namespace: namespace}, nil)
 }
 
 // CauseColumn has the cause of a fault, in the colour of its verdict. It sorts by incident, the most urgent first.
 func CauseColumn() list.Column {
-	c := list.Styled("CAUSE", "cause", func(e *incidents.Entry) (string, theme.Style) { return e.Cause, views.VerdictStyle(e.Verdict) })
-	c.SortKey = list.Of(func(e *incidents.Entry) feed.SortKey { return e.Order })
+	c := list.Styled("CAUSE", "cause", func(e *diagnosis.Entry) (string, theme.Style) { return e.Cause, views.VerdictStyle(e.Verdict) })
+	c.SortKey = list.Of(func(e *diagnosis.Entry) feed.SortKey { return e.Order })
 	return c.WithWidth(15).WithMax(24).WithPriority(0).Rules()
 }
 
@@ -43,7 +37,7 @@ func WorstFaultFirst() feed.Query { return feed.Query{Key: CauseColumn().SortKey
 // WorstIncidentFirst leaves out the victims.
 func WorstIncidentFirst() feed.Query {
 	query := WorstFaultFirst()
-	query.Match = list.Of(func(e *incidents.Entry) bool { return e.Depth == 0 })
+	query.Match = list.Of(func(e *diagnosis.Entry) bool { return e.Depth == 0 })
 
 	return query
 }
@@ -77,14 +71,14 @@ func DiagnosisKey(of kinds.Resource) keymap.Intent {
 }
 
 // ExplainFault opens what says most about a fault.
-func ExplainFault(env *views.Env, f *faults.Fault) tea.Cmd {
+func ExplainFault(env *views.Env, f *diagnosis.Fault) tea.Cmd {
 	switch {
-	case f.Cause == faults.NoNodeFits:
+	case f.Cause == diagnosis.NoNodeFits:
 		pod := pane.Object{GVR: kinds.Pods(), Kind: "Pod", Namespace: f.Namespace, Name: cmp.Or(f.Pod, f.Name)}
 		return views.Open(pane.Ref{View: "where", Namespace: f.Namespace, Object: pod})
-	case f.Of == faults.Release:
+	case f.Of == diagnosis.Release:
 		return views.Open(pane.Ref{View: "helm", Namespace: f.Namespace, Object: pane.Object{Name: helm.SecretName(f.Name, 1)}})
-	case f.Of == faults.Operator:
+	case f.Of == diagnosis.Operator:
 		return views.Open(pane.Ref{View: "operators", Filter: f.Name, Command: "operators.fathom"})
 	}
 	return WithTypedRow(env, ObjectOf(f.Of, cmp.Or[feed.Row](f.Row, f)), f.Row, func(o pane.Object, row feed.Row) tea.Cmd {

@@ -14,7 +14,7 @@ import (
 
 	"fathom/actions"
 	"fathom/analysis/capacity"
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
 	"fathom/internal/figure"
 	"fathom/theme"
 	"fathom/ui/pane"
@@ -236,11 +236,11 @@ func cronJobKind() Kind {
 }
 
 // RolloutOf returns the function that says how far the pods of a workload are as they should be. See [views.Env].
-func RolloutOf(h *watchers.Hub) func(context.Context, actions.Target) (views.Rollout, error) {
+func RolloutOf(env *views.Env) func(context.Context, actions.Target) (views.Rollout, error) {
 	return func(ctx context.Context, t actions.Target) (views.Rollout, error) {
 		ctx, cancel := context.WithTimeout(ctx, views.ReadTimeout)
 		defer cancel()
-		of := kinds.ResourceOf(watchers.GVR(t.Group, t.Version, t.Resource))
+		h, of := env.Hub, kinds.ResourceOf(watchers.GVR(t.Group, t.Version, t.Resource))
 		rows, read := watchers.ListRows[feed.Row](ctx, h, watchers.Query{GVR: of.GVR, Namespace: t.Namespace, Fields: "metadata.name=" + t.Name,
 			From: watchers.FromOpenWatch, Match: func(r feed.Row) bool { return r.ID() == t.UID }})
 		if read.Err != nil {
@@ -256,7 +256,7 @@ func RolloutOf(h *watchers.Hub) func(context.Context, actions.Target) (views.Rol
 			if read.Err != nil {
 				return views.Rollout{}, read.Err
 			}
-			v, _ := faults.Once(ctx, h, of, w, nil, h.Now(), pods...)
+			v, _ := env.Diagnosis().Inspect(ctx, diagnosis.Object{Of: of, Row: w, Known: pods}, h.Now())
 			r.Problem = v.Why
 		}
 		return r, nil

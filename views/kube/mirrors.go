@@ -22,7 +22,7 @@ func (p *Resource) openRows(k Kind, key watchers.Key, q feed.Query) *feed.Feed {
 	if down := p.downPods; len(down) > 0 {
 		k.Row = func(r feed.Row, _ [][]feed.Row) feed.Row { return correctMirrorPod(r, down) }
 	}
-	return k.open(p.Env.Hub, key, q)
+	return k.open(p.Env, key, q)
 }
 
 // syncDownPods opens the rows again when other static pods are down than before.

@@ -16,7 +16,7 @@ import (
 // parent is the line above the pods of a workload or a service. It says what the list of pods cannot: why pods are missing, or which of
 // them get requests. It may be nil.
 type parent struct {
-	begin func(*watchers.Hub) *feed.Feed
+	begin func(*views.Env) *feed.Feed
 	feed  *feed.Feed
 	shown *feed.Snapshot
 	text  string
@@ -29,8 +29,8 @@ func parentOf(o pane.Object) *parent {
 	if o.Name == "" || WorkloadResources[k.Kind] == "" && k.GVR != kinds.Services() {
 		return nil
 	}
-	return &parent{begin: func(h *watchers.Hub) *feed.Feed {
-		return k.open(h, watchers.Key{GVR: k.GVR, Namespace: o.Namespace}, feed.Query{Match: func(r feed.Row) bool { return r.GetName() == o.Name }})
+	return &parent{begin: func(env *views.Env) *feed.Feed {
+		return k.open(env, watchers.Key{GVR: k.GVR, Namespace: o.Namespace}, feed.Query{Match: func(r feed.Row) bool { return r.GetName() == o.Name }})
 	}}
 }
 
@@ -45,9 +45,9 @@ func parentSays(r feed.Row) (text string, style theme.Style) {
 	return JoinDotted(text, v.Why), views.VerdictStyle(v)
 }
 
-func (p *parent) open(h *watchers.Hub) {
+func (p *parent) open(env *views.Env) {
 	if p != nil && p.feed == nil {
-		p.feed = p.begin(h)
+		p.feed = p.begin(env)
 	}
 }
 

@@ -11,8 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"fathom/actions"
-	"fathom/analysis/faults"
-	"fathom/analysis/incidents"
+	"fathom/analysis/diagnosis"
 	"fathom/internal/finding"
 	"fathom/keymap"
 	"fathom/theme"
@@ -72,18 +71,18 @@ func NewResource(env *views.Env, r pane.Ref, k Kind, listed bool) (*Resource, er
 }
 
 // open opens the rows of the kind.
-func (k *Kind) open(h *watchers.Hub, key watchers.Key, q feed.Query) *feed.Feed {
+func (k *Kind) open(env *views.Env, key watchers.Key, q feed.Query) *feed.Feed {
 	j := watchers.Join{Of: key, With: slices.Clone(k.With), Row: k.Row}
 	for i := range j.With {
 		j.With[i].Key.Namespace = key.Namespace
 	}
-	if faults.Judged(k.Resource) && k.GVR != kinds.Pods() && k.GVR != kinds.Nodes() {
-		j.Judge = faults.ForList(h, k.Resource, key.Namespace)
+	if diagnosis.Judged(k.Resource) && k.GVR != kinds.Pods() && k.GVR != kinds.Nodes() {
+		j.Verdicts = env.Diagnosis().SubscribeRows(k.Resource, key.Namespace)
 	}
-	if j.Row == nil && j.Judge == nil {
-		return h.Open(key, q)
+	if j.Row == nil && j.Verdicts == nil {
+		return env.Hub.Open(key, q)
 	}
-	return h.Join(j, q)
+	return env.Hub.Join(j, q)
 }
 
 // columns returns the columns of the kind, and those of all kinds.
@@ -97,11 +96,17 @@ func (k *Kind) columns(now func() time.Time) []list.Column {
 	}
 	cols = append(append(cols, list.NameColumn()), k.Columns...)
 	switch taken := slices.ContainsFunc(cols, func(c list.Column) bool { return c.Key == "verdict" }); {
-	case taken || !faults.Judged(k.Resource):
+	case taken || !diagnosis.Judged(k.Resource):
 	case kinds.Of(k.GVR) == nil:
 		cols = slices.Insert(cols, len(cols)-len(k.Columns), verdictColumn())
 	default:
 		cols = append(cols, VerdictField(func(r feed.Row) finding.Verdict { return verdictOf(r, now()) }))
+	}
+
+	// A pod's reason takes its events, which its list does not read.
+	hasReason := slices.ContainsFunc(cols, func(c list.Column) bool { return c.Key == "problem" })
+	if diagnosis.Judged(k.Resource) && !hasReason && k.GVR != kinds.Pods() {
+		cols = append(cols, list.Data("problem", func(r feed.Row) any { return verdictOf(r, now()).Why }))
 	}
 
 	age := ageBeside(k.Columns)
@@ -117,7 +122,7 @@ func (k *Kind) columns(now func() time.Time) []list.Column {
 func (p *Resource) Open() {
 	p.opened = time.Now()
 	p.metered.Open()
-	p.of.open(p.Env.Hub)
+	p.of.open(p.Env)
 }
 
 // Close implements Pane.
@@ -292,6 +297,6 @@ func UIDColumn() list.Column { return list.Data("uid", func(r feed.Row) any { re
 // faultsOf is the list of the faults of one kind.
 func faultsOf(of kinds.Resource, namespace string) pane.Ref {
 	return pane.Ref{View: "faults", Namespace: namespace, Object: pane.Object{GVR: of.GVR}, Where: &pane.Where{Label: of.GVR.Resource, Match: func(r feed.Row) bool {
-		return r.(*incidents.Entry).Of.GVR.GroupResource() == of.GVR.GroupResource()
+		return r.(*diagnosis.Entry).Of.GVR.GroupResource() == of.GVR.GroupResource()
 	}}}
 }

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
 	"fathom/internal/finding"
 	"fathom/theme"
 	"fathom/views"
@@ -22,16 +22,16 @@ func VerdictField[R feed.Row](of func(R) finding.Verdict) list.Column {
 func verdictOf(r feed.Row, now time.Time) finding.Verdict {
 	switch r := r.(type) {
 	case *kinds.PodRow:
-		return faults.PodHealth(r, now)
+		return diagnosis.PodHealth(r, now)
 	case *kinds.NodeRow:
-		return faults.OfNode(r, now)
+		return diagnosis.OfNode(r, now)
 	}
 	return kinds.VerdictOf(r)
 }
 
 // PodStyle is the colour of a pod's status.
 func PodStyle(p *kinds.PodRow, now time.Time) theme.Style {
-	v := faults.PodHealth(p, now)
+	v := diagnosis.PodHealth(p, now)
 	if v.Health == finding.Progressing && p.Class == kinds.PodTerminating {
 		return theme.Gone
 	}
@@ -76,7 +76,7 @@ func WorkloadState(w *kinds.WorkloadRow) string {
 	switch v := kinds.VerdictOf(w); {
 	case !v.Health.IsFault(), v.Severity == finding.Info:
 		return VerdictWord(v)
-	case v.Cause == faults.MissingPods, v.Cause == faults.MissingReference:
+	case v.Cause == diagnosis.MissingPods, v.Cause == diagnosis.MissingReference:
 		return v.Cause
 	case w.Ready >= w.Desired && !w.AtStrength():
 		return "update failing"

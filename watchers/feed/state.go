@@ -35,7 +35,9 @@ type State struct {
 	Resource string    // unless Live or Stale, and with Covered: the resource as group/resource
 	Loaded   int       // if Connecting: objects received so far
 	Doing    string    // if Connecting or Live: what to show instead of the phase, in a word or two
-	Partial  bool      // if Live or Stale: only part of what was requested may be read; if Live, Why says which
+	// Refining means that all rows are there, and that Doing only adds to what they say.
+	Refining bool
+	Partial  bool // if Live or Stale: only part of what was requested may be read; if Live, Why says which
 
 	// Lacks is the worst outcome of the reads that the rows are without. Use [State.With] to set it.
 	Lacks coverage.Level

@@ -80,3 +80,6 @@ func (s *Store) Of(claim *kinds.Meta, capacity int64) (Volume, bool) {
 	s.byClaim[v.PVCRef] = v
 	return v, v.capacity == capacity
 }
+
+// IsShared reports whether the figures are those of a larger file system, such as a node's disk or an NFS export.
+func (v Volume) IsShared(capacity int64) bool { return v.Size() > 1.5*float64(capacity) }

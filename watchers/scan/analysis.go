@@ -24,22 +24,23 @@ type Analyzer[T Row[T]] interface {
 	Each(watchers.Inputs, func(T)) // calls the function with everything that is found
 }
 
-// Analyze asks an analyzer's question. It needs its pods or, without them, its first key.
+// Analyze asks an analyzer's question, with a scanner.
 func Analyze[T Row[T], S any](g *run.Group, analyzer Analyzer[T], s *Scanner[S]) *Asked {
-	return Ask(g, s.Hub, nil, questionOf(analyzer, s))
+	return Ask(g, s.Hub, nil, QuestionOf(analyzer, s))
 }
 
-// AnalyzeCollected is like [Analyze], but still answers if what it needs was not collected.
-func AnalyzeCollected[T Row[T], S any](g *run.Group, analyzer Analyzer[T], s *Scanner[S]) *Asked {
-	q := questionOf(analyzer, s)
+// IfCollected returns the question so that it is still answered if what it needs was not collected.
+func (q Question) IfCollected() Question {
+	q.Watches = slices.Clone(q.Watches)
 	for i := range q.Watches {
 		q.Watches[i].ifCollected = true
 	}
 
-	return Ask(g, s.Hub, nil, q)
+	return q
 }
 
-func questionOf[T Row[T], S any](analyzer Analyzer[T], s *Scanner[S]) Question {
+// QuestionOf returns an analyzer's question. It needs its pods or, without them, its first key.
+func QuestionOf[T Row[T]](analyzer Analyzer[T], s Sweep) Question {
 	keys := analyzer.Keys()
 	needed := max(0, slices.IndexFunc(keys, func(key watchers.Key) bool { return key.GVR == kinds.Pods() }))
 

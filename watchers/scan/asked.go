@@ -62,8 +62,8 @@ func (a *Asked) Continue() {
 	a.stop = cancel
 	a.closed.Store(false)
 
-	if sweep := a.question.Sweep; sweep != nil {
-		sweep.resume()
+	for _, sweep := range a.question.sweeps() {
+		sweep.Resume()
 		a.owner.Go("reading kinds in turn", func(context.Context) { sweep.Run(ctx, a.Again) })
 	}
 
@@ -163,11 +163,15 @@ func (f *following) answerIfDue(ctx context.Context, in watchers.Inputs) {
 		base = progress.describe(base)
 		gaps = append(gaps, progress.Gaps...)
 	}
+	if f.question.Verdicts != nil {
+		base, gaps = f.question.Verdicts.Progress().refine(base, gaps)
+	}
 
 	before := f.state
 	f.state = base.With(gaps...)
 	f.due = f.due || news || f.state != before || in.Now.Sub(f.answered) >= answerAgain || slices.ContainsFunc(f.keys, in.Changed)
-	awaited := f.state.Phase != before.Phase || f.state.Lacks != before.Lacks || f.state.Doing == "" && before.Doing != ""
+	hasEnded := f.state.Doing == "" && before.Doing != "" || f.state.Refining && !before.Refining
+	awaited := f.state.Phase != before.Phase || f.state.Lacks != before.Lacks || hasEnded
 
 	switch {
 	case base.Phase == feed.Connecting:
@@ -194,7 +198,7 @@ func (f *following) answer(ctx context.Context, lists Lists, state feed.State, g
 	f.pauseEnd = time.Now().Add(f.pauseAfter(time.Since(f.answered)))
 	f.due = answer.Doing != ""
 	if f.due {
-		state.Doing = answer.Doing
+		state.Doing, state.Refining = answer.Doing, false
 		f.pauseEnd = time.Time{}
 	}
 
@@ -229,8 +233,8 @@ func (a *Asked) Again() {
 
 // Afresh has everything read again that is not watched.
 func (a *Asked) Afresh() {
-	if sweep := a.question.Sweep; sweep != nil {
-		sweep.afresh()
+	for _, sweep := range a.question.sweeps() {
+		sweep.Afresh()
 	}
 
 	a.afresh.Store(true)
@@ -239,7 +243,7 @@ func (a *Asked) Afresh() {
 
 // Reread has a kind of the sweep read again soon, because one of its objects was changed.
 func (a *Asked) Reread(resource schema.GroupResource) {
-	if sweep := a.question.Sweep; sweep != nil {
+	for _, sweep := range a.question.sweeps() {
 		sweep.Soon(resource)
 	}
 }

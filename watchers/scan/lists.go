@@ -1,8 +1,10 @@
 package scan
 
 import (
+	"context"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"fathom/cluster"
@@ -25,7 +27,7 @@ type Lists struct {
 	Inputs watchers.Inputs
 
 	watches []Watch
-	once    map[string][]feed.Row // instead of Inputs; see [Scanner.Lists]
+	once    map[string][]feed.Row // instead of Inputs; see [ReadLists]
 }
 
 func isFrozen(h *watchers.Hub) bool { return !h.Offers().Has(watchers.Watch) || h.APIHealth().Down }
@@ -154,4 +156,35 @@ func groupOf(failure cluster.GroupFailure) string {
 	}
 
 	return ""
+}
+
+// ReadLists reads lists with typed rows in parallel, for a rule that is no question.
+func ReadLists(ctx context.Context, h *watchers.Hub, watches []Watch) (Lists, error) {
+	known, err := h.Resources(ctx)
+	if err != nil {
+		return Lists{}, err
+	}
+
+	l := Lists{Known: known, Reader: h, watches: resolveWatches(watches, known), once: map[string][]feed.Row{}}
+	served := slices.DeleteFunc(slices.Clone(l.watches), func(watch Watch) bool { return !watch.isServed() })
+
+	unfailed, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+
+	var mu sync.Mutex
+	run.Each(unfailed, h.Group(), h.ListsAtOnce(), served, func(watch Watch) {
+		var rows []feed.Row
+
+		query := watchers.Query{GVR: watch.Key.GVR, Namespace: watch.Namespace, Fields: watch.Fields}
+		if read := h.List(ctx, query, watchers.AsRows(watch.As, func(row feed.Row) { rows = append(rows, row) })); read.Err != nil {
+			fail(read.Err)
+		}
+
+		mu.Lock()
+		defer mu.Unlock()
+		l.once[watch.Resource] = rows
+	})
+
+	l.Now, l.Frozen = h.Now(), isFrozen(h)
+	return l, context.Cause(unfailed)
 }

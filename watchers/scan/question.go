@@ -2,6 +2,7 @@ package scan
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -19,19 +20,27 @@ type Question struct {
 	Watches []Watch
 	// Sweep reads, in the background, the kinds that are not worth a watch. It may be nil.
 	Sweep Sweep
+	// Verdicts is the subscription to the diagnosis that Answer reads. It may be nil.
+	Verdicts Sweep
 	// Take sees every change of the lists, also between two answers. It may be nil.
 	Take func(watchers.Inputs)
 	// Answer may read with its context. What it cannot read makes the answer incomplete.
 	Answer func(context.Context, Lists) Answer
 }
 
-// Sweep is a [Scanner], whatever it keeps.
+func (q Question) sweeps() []Sweep {
+	return slices.DeleteFunc([]Sweep{q.Sweep, q.Verdicts}, func(s Sweep) bool { return s == nil })
+}
+
+// Sweep works beside a question, as a [Scanner] does.
 type Sweep interface {
+	// Resume is called before each Run, and does not block.
+	Resume()
 	Run(ctx context.Context, changed func())
-	Soon(schema.GroupResource)
 	Progress() Progress
-	resume()
-	afresh()
+	// Soon has a kind read at once, because the user has changed it. Afresh does so for all.
+	Soon(schema.GroupResource)
+	Afresh()
 }
 
 // Watch is a list that an answer depends on.

@@ -3,7 +3,7 @@ package app
 import (
 	"time"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/pane"
@@ -37,7 +37,7 @@ func newRestarts(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	k.Sort, k.Desc = "restarts", true
 	k.Columns = []list.Column{
 		list.Styled("STATUS", "status", func(n R) (string, theme.Style) {
-			return n.Status, views.VerdictStyle(faults.OfNode(n.NodeRow, time.Now()))
+			return n.Status, views.VerdictStyle(diagnosis.OfNode(n.NodeRow, time.Now()))
 		}).Rules(),
 		list.Number("RESTARTS", "restarts", func(n R) int64 { return n.restarts }),
 		list.When("LATEST", "latestRestart", func(n R) time.Time { return n.latest }),

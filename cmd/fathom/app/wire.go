@@ -190,7 +190,7 @@ func wireObjects(env *views.Env, from Source) (err error) {
 	if env.Hub, err = watchers.NewHub(env.Group, config, opt); err != nil {
 		return err
 	}
-	env.Rollout, env.Source = kubeviews.RolloutOf(env.Hub), stored.NewChooser(env.Group, c, env.Hub, from.Files)
+	env.Rollout, env.Source = kubeviews.RolloutOf(env), stored.NewChooser(env.Group, c, env.Hub, from.Files)
 	if from.Lasting {
 		env.Source.EnableCollection()
 	}

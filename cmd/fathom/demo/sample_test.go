@@ -8,7 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"fathom/analysis/incidents"
+	"fathom/analysis/diagnosis"
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
@@ -62,7 +62,7 @@ func faultsAt(t *testing.T, origin watchers.Origin, at time.Time) sets.Set[strin
 	group := run.NewGroup(t.Context(), nil)
 	defer group.Stop()
 
-	search := new(incidents.Engine).Open(group, incidents.Cluster{Hub: watchers.NewHubOf(group, origin, watchers.Options{Saved: at})}, incidents.Scope{}, nil)
+	search := diagnosis.New(watchers.NewHubOf(group, origin, watchers.Options{Saved: at}), nil).Incidents(group, diagnosis.Scope{}, nil)
 	defer search.Close()
 	list := search.Feed(feed.Query{})
 	defer list.Close()
@@ -71,7 +71,7 @@ func faultsAt(t *testing.T, origin watchers.Origin, at time.Time) sets.Set[strin
 
 	names := sets.New[string]()
 	for _, row := range list.Snapshot().All() {
-		fault := row.(*incidents.Entry)
+		fault := row.(*diagnosis.Entry)
 		names.Insert(fault.Namespace + "/" + fault.Name + ": " + fault.Cause)
 	}
 	return names

@@ -65,8 +65,9 @@ func (o *Origin) Answer(t testing.TB, q scan.Question) scan.Answer {
 	defer g.Stop()
 	answers, answer := make(chan scan.Answer, 1), q.Answer
 	q.Answer = func(ctx context.Context, l scan.Lists) scan.Answer {
+		hasVerdicts := q.Verdicts == nil || q.Verdicts.Progress().Done
 		a := answer(ctx, l)
-		if a.Doing != "" {
+		if a.Doing != "" || !hasVerdicts {
 			return a
 		}
 		select {

@@ -9,8 +9,10 @@ import (
 	"testing"
 
 	tea "charm.land/bubbletea/v2"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
 	"fathom/cluster"
 	"fathom/internal/finding"
 	"fathom/internal/testutil/testviews"
@@ -25,8 +27,12 @@ type printedRow struct {
 	Verdict, Why, Problem, Cause, CausedBy string
 }
 
-// checkAgreement compares each fault with the object's list, its tree and its preview. Each list has to come to its verdict
-// by itself. Only :faults reads certificates.
+func (r printedRow) reason() string { return cmp.Or(r.Problem, r.Why) }
+
+func (r printedRow) isFault() bool { return r.Verdict == "down" || r.Verdict == "degraded" }
+
+// checkAgreement compares each fault with the object's list, its tree and its preview, and then every object of those lists
+// with its tree. One view is open at a time, so each has only what it reads itself. Only :faults reads certificates.
 func checkAgreement(ctx context.Context, t *testing.T, env *views.Env) {
 	catalog := openCatalog(ctx, t, env)
 	printed := map[string][]printedRow{}
@@ -54,13 +60,17 @@ func checkAgreement(ctx context.Context, t *testing.T, env *views.Env) {
 			commands = append(commands, "xray "+commands[0])
 		}
 
+		if fault.Kind == "PersistentVolumeClaim" {
+			commands = append(commands, "volumes -A")
+		}
+
 		for _, command := range commands {
 			rows := rowsOf(command)
 			i := slices.IndexFunc(rows, func(r printedRow) bool {
 				return r.Name == fault.Name && r.Namespace == fault.Namespace && (r.Kind == "" || r.Kind == fault.Kind)
 			})
 
-			if i < 0 || rows[i].Verdict != fault.Verdict || !strings.Contains(fault.Why, cmp.Or(rows[i].Problem, rows[i].Why)) {
+			if i < 0 || !agrees(rows[i], fault, command) {
 				t.Errorf("%s disagrees with %+v: %+v", command, fault, rows[max(i, 0):i+1])
 			}
 		}
@@ -75,12 +85,42 @@ func checkAgreement(ctx context.Context, t *testing.T, env *views.Env) {
 			t.Errorf("the preview of %s does not lead to %s:\n%s", fault.Name, fault.CausedBy, frame)
 		}
 	}
+
+	for command, listed := range printed {
+		checkTrees(t, command, listed, printed["xray "+command])
+	}
+}
+
+// agrees allows a view to say less than the other, but not nothing. The list of pods reads no events, and has no reasons.
+func agrees(row, other printedRow, command string) bool {
+	lacksReason := row.isFault() && row.reason() == "" && command != "pods -A"
+	// Naming the objects that block a namespace takes all kinds.
+	saysTheSame := strings.Contains(other.reason(), row.reason()) || command == "namespaces -A"
+
+	return row.Verdict == other.Verdict && saysTheSame && !lacksReason
+}
+
+// checkTrees also covers the objects that are fine, and those whose fault another row stands for.
+func checkTrees(t *testing.T, command string, listed, trees []printedRow) {
+	for _, row := range listed {
+		for _, node := range trees {
+			isSame := node.Name == row.Name && node.Namespace == row.Namespace && strings.HasPrefix(command, pluralOf(node.Kind))
+			if isSame && !agrees(row, node, command) {
+				t.Errorf("%s has %+v, but its tree %+v", command, row, node)
+			}
+		}
+	}
+}
+
+func pluralOf(kind string) string {
+	resource, _ := meta.UnsafeGuessKindToResource(schema.GroupVersionKind{Kind: kind})
+	return resource.Resource
 }
 
 func resourceOfKind(env *views.Env, kind string) (_ cluster.Resource, judged bool) {
 	for _, resource := range env.Resources().List {
 		if resource.Kind == kind {
-			return resource, faults.Judged(kinds.Discovered(resource))
+			return resource, diagnosis.Judged(kinds.Discovered(resource))
 		}
 	}
 

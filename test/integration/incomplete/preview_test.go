@@ -7,7 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
 	"fathom/internal/finding"
 	"fathom/internal/testutil/testorigin"
 	"fathom/views"
@@ -33,7 +33,7 @@ func TestPreviewVerdictIsUnknownWithoutItsData(t *testing.T) {
 				resource := kinds.ResourceOf(c.of)
 				row, _ := kinds.RowOf(found.Object, resource)
 
-				got, _ := faults.Once(ctx, env.Hub, resource, row, found.Object, env.Hub.Now())
+				got, _ := env.Diagnosis().Inspect(ctx, diagnosis.Object{Of: resource, Row: row, Whole: found.Object}, env.Hub.Now())
 				if got.Health != finding.Unknown || !strings.Contains(got.Why, c.without) || !strings.Contains(got.Why, string(fault)) {
 					t.Errorf("%s without %s (%s): got %+v, want unknown with the reason", c.name, c.without, fault, got)
 				}

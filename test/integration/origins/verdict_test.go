@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
 	"fathom/cluster"
 	"fathom/internal/finding"
 	"fathom/internal/testutil/testcluster"
@@ -49,7 +49,7 @@ func testOneVerdict(t *testing.T, conn *cluster.Cluster) {
 			})
 		})
 	}
-	judged := slices.DeleteFunc(slices.Clone(env.Resources().List), func(r cluster.Resource) bool { return !faults.Judged(kinds.Discovered(r)) })
+	judged := slices.DeleteFunc(slices.Clone(env.Resources().List), func(r cluster.Resource) bool { return !diagnosis.Judged(kinds.Discovered(r)) })
 	for _, r := range judged {
 		read(r.FullName() + " -A")
 		read(r.FullName() + " -A /!ok")

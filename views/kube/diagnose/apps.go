@@ -12,7 +12,7 @@ import (
 	"fathom/actions"
 	"fathom/analysis/apps"
 	"fathom/analysis/compare"
-	"fathom/analysis/incidents"
+	"fathom/analysis/diagnosis"
 	"fathom/internal/figure"
 	"fathom/internal/finding"
 	"fathom/keymap"
@@ -44,7 +44,7 @@ func AppsView() views.View {
 func newApps(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type A = *apps.App
 	all := kube.Typed() // once: it builds every column, and the function below runs several times for each key
-	p := &appList{newMixed(func() kube.Search { return apps.Open(env.Group, env.Hub, r.Namespace) }, func(a A) (kinds.Resource, feed.Row) {
+	p := &appList{newMixed(func() kube.Search { return apps.Open(env.Group, env.Diagnosis(), r.Namespace) }, func(a A) (kinds.Resource, feed.Row) {
 		return all[slices.IndexFunc(all, func(k kube.Kind) bool { return k.Kind == a.MainKind })].Resource, a.Main
 	})}
 	return p, p.Found.List(env, r, list.Spec{
@@ -219,7 +219,7 @@ func belowApp(view string) func(*appList) tea.Cmd {
 		case !ok:
 			return views.Toast(p.NoRow(), true)
 		case view == "faults":
-			broke := list.Of(func(e *incidents.Entry) bool { return a.Broke(e.Fault) })
+			broke := list.Of(func(e *diagnosis.Entry) bool { return a.Broke(e.Fault) })
 			return views.Open(pane.Ref{View: view, Namespace: a.Namespace, Where: &pane.Where{Label: "app/" + a.Name, Match: broke}})
 		}
 		return views.Open(appRef(view, a))

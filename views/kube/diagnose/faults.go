@@ -6,8 +6,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
-	"fathom/analysis/faults"
-	"fathom/analysis/incidents"
+	"fathom/analysis/diagnosis"
 	"fathom/analysis/outage"
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
@@ -50,8 +49,8 @@ func FaultsView() views.View {
 
 // openTimeline shows the changes before the selected fault. A Helm release is no object, so its namespace stands for it.
 func (p *faultList) openTimeline() tea.Cmd {
-	return list.WithOne(p.Pane, func(fault *incidents.Entry) tea.Cmd {
-		if fault.Of == faults.Release {
+	return list.WithOne(p.Pane, func(fault *diagnosis.Entry) tea.Cmd {
+		if fault.Of == diagnosis.Release {
 			return kube.OpenTimeline(p.Env, pane.Object{Namespace: fault.Namespace}, fault.Verdict)
 		}
 
@@ -60,22 +59,22 @@ func (p *faultList) openTimeline() tea.Cmd {
 }
 
 func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	type E = *incidents.Entry
+	type E = *diagnosis.Entry
 
-	request := &faults.Request{Secrets: !env.Cluster.ReadOnly(), Kubelets: &faults.Kubelets{}}
+	request := &diagnosis.Request{Secrets: !env.Cluster.ReadOnly(), Kubelets: &diagnosis.Kubelets{}}
 	request.Kubelets.API, request.Kubelets.WhyNot = kube.ToKubelets(env)
 	if r.Linked { // nobody has asked to read Secrets, or to call every kubelet
-		request = &faults.Request{}
+		request = &diagnosis.Request{}
 	}
-	scope := incidents.Scope{Namespace: r.Namespace, Only: r.Object.GVR.GroupResource()}
+	scope := diagnosis.Scope{Namespace: r.Namespace, Only: r.Object.GVR.GroupResource()}
 
 	p := &faultList{drillDown: r.Where}
-	p.mixed = newMixed(func() kube.Search { return env.Incidents.Open(env.Group, kube.Diagnosed(env), scope, request) }, E.Object)
+	p.mixed = newMixed(func() kube.Search { return env.Diagnosis().Incidents(env.Group, scope, request) }, E.Object)
 	return p, p.list(env, r, list.Spec{
 		One: "fault", Sort: "cause", Above: p.above, Columns: append(faultColumns(env), p.alerts.column()), Whole: p.describeWithAlerts,
 		Empty: p.describeEmpty, Enter: func(r feed.Row) tea.Cmd { return kube.ExplainFault(env, r.(E).Fault) },
 		Target: func(r feed.Row) (actions.Target, string) {
-			if r.(E).Of == faults.Release {
+			if r.(E).Of == diagnosis.Release {
 				return actions.Target{}, ofRelease
 			}
 			return kube.TargetOf(p.object(r)), ""
@@ -119,7 +118,7 @@ func (p *faultList) Title() pane.Title {
 
 // Summary implements pane.Summarizer, with the selected fault.
 func (p *faultList) Summary() []draw.Span {
-	selected, ok := p.Row().(*incidents.Entry)
+	selected, ok := p.Row().(*diagnosis.Entry)
 	if !ok {
 		return append([]draw.Span{detail.Span(theme.Dim, "%s ", kube.NothingFound("none")(p.State()))}, p.vitals.Spans(p.Env.Theme)...)
 	}
@@ -136,7 +135,7 @@ func (p *faultList) Sync() bool {
 	changed := p.mixed.Sync()
 	changed = p.syncAlerts() || changed
 
-	if view, ok := p.Search.(*incidents.View); ok {
+	if view, ok := p.Search.(*diagnosis.Incidents); ok {
 		p.doubt = p.describeUnread(view)
 	}
 
@@ -158,7 +157,7 @@ const ofRelease = "this is a Helm release: press Enter to list its revisions and
 
 // Object implements views.OnObject.
 func (p *faultList) Object() (pane.Object, feed.Row, string) {
-	if f, ok := p.Row().(*incidents.Entry); ok && f.Of == faults.Release {
+	if f, ok := p.Row().(*diagnosis.Entry); ok && f.Of == diagnosis.Release {
 		return pane.Object{}, nil, ofRelease
 	}
 	return p.mixed.Object()
@@ -169,16 +168,16 @@ func (p *faultList) Preview() (pane.Ref, string) { return views.Preview(p) }
 
 // Suggests implements pane.Suggester.
 func (p *faultList) Suggests() keymap.Intent {
-	switch f, _ := p.Row().(*incidents.Entry); {
+	switch f, _ := p.Row().(*diagnosis.Entry); {
 	case f == nil:
 		return ""
 	case f.Victims > 0 && p.fold.hiding:
 		return "faults.unfold"
-	case f.Cause == faults.StuckDeletion && f.Pod == "" && !f.Protected:
+	case f.Cause == diagnosis.StuckDeletion && f.Pod == "" && !f.Protected:
 		return "objects.finalizer"
-	case f.Cause == faults.NoNodeFits && f.Pod == "":
+	case f.Cause == diagnosis.NoNodeFits && f.Pod == "":
 		return "pods.where"
-	case f.Cause == faults.NoNodeFits, f.Of == faults.Release, f.Of == faults.Operator:
+	case f.Cause == diagnosis.NoNodeFits, f.Of == diagnosis.Release, f.Of == diagnosis.Operator:
 		return keymap.Enter
 	case p.Env.AsOf().Sub(f.Since) < time.Hour: // its cause is probably still in the history
 		return "faults.timeline"

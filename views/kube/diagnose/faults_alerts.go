@@ -8,7 +8,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"fathom/analysis/incidents"
+	"fathom/analysis/diagnosis"
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/internal/run"
@@ -74,7 +74,7 @@ func (p *faultList) syncAlerts() bool {
 
 func (r *alertsRead) isEmpty() bool { return r == nil || len(r.names) == 0 }
 
-func (a *firingAlerts) of(e *incidents.Entry) string {
+func (a *firingAlerts) of(e *diagnosis.Entry) string {
 	if read := a.latest.Load(); read != nil {
 		return strings.Join(read.names[e.ObjectName()], ", ")
 	}
@@ -103,7 +103,7 @@ func (a *firingAlerts) addTo(caveat coverage.Caveat) coverage.Caveat {
 
 func (p *faultList) describeWithAlerts(row feed.Row) list.Whole {
 	whole := describeEntry(row)
-	whole.Title = kube.JoinWith(whole.Title, "; firing: ", p.alerts.of(row.(*incidents.Entry)))
+	whole.Title = kube.JoinWith(whole.Title, "; firing: ", p.alerts.of(row.(*diagnosis.Entry)))
 
 	return whole
 }

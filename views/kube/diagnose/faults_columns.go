@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"fathom/analysis/incidents"
+	"fathom/analysis/diagnosis"
 	"fathom/internal/figure"
 	"fathom/internal/finding"
 	"fathom/theme"
@@ -16,10 +16,10 @@ import (
 
 // faultColumns has the short form on screen. The cause and the sentences are for the wide layout and for print.
 func faultColumns(env *views.Env) []list.Column {
-	type E = *incidents.Entry
+	type E = *diagnosis.Entry
 
 	return []list.Column{
-		summaryColumn(&env.Incidents),
+		summaryColumn(env.Diagnosis()),
 		kube.CauseColumn().Beside(),
 		kube.NamespaceColumn().WithPriority(1),
 		shortKindColumn(),
@@ -32,7 +32,7 @@ func faultColumns(env *views.Env) []list.Column {
 		kube.VerdictField(func(e E) finding.Verdict { return e.Verdict }),
 		textField("pod", func(e E) string { return e.Pod }),
 		textField("evidence", E.Evidence),
-		textField("causedBy", func(e E) string { return incidents.Describe(e.CausedBy) }),
+		textField("causedBy", func(e E) string { return diagnosis.Describe(e.CausedBy) }),
 		textField("suspect", func(e E) string { return e.Suspect }),
 	}
 }
@@ -40,14 +40,14 @@ func faultColumns(env *views.Env) []list.Column {
 // faultLevels are the words for the severities in JSON.
 var faultLevels = [...]string{finding.Info: "minor", finding.Warning: "partial", finding.Critical: "down"}
 
-func textField(key string, text func(*incidents.Entry) string) list.Column {
-	return list.Data(key, func(e *incidents.Entry) any { return text(e) })
+func textField(key string, text func(*diagnosis.Entry) string) list.Column {
+	return list.Data(key, func(e *diagnosis.Entry) any { return text(e) })
 }
 
-func summaryColumn(engine *incidents.Engine) list.Column {
+func summaryColumn(engine *diagnosis.Service) list.Column {
 	const deepest = 4
 
-	column := list.Styled("PROBLEM", "summary", func(e *incidents.Entry) (string, theme.Style) {
+	column := list.Styled("PROBLEM", "summary", func(e *diagnosis.Entry) (string, theme.Style) {
 		text := e.Summary
 		if e.Depth > 0 && !strings.Contains(text, e.CausedBy.Name) {
 			text = "from " + e.CausedBy.Name + ": " + text
@@ -63,22 +63,22 @@ func summaryColumn(engine *incidents.Engine) list.Column {
 		return text, views.VerdictStyle(e.Impact())
 	})
 
-	column.Printed = list.Of(func(e *incidents.Entry) string { return e.Summary })
+	column.Printed = list.Of(func(e *diagnosis.Entry) string { return e.Summary })
 	column.Value, column.SortKey = nil, kube.CauseColumn().SortKey
 
-	return column.Flex().WithWidth(incidents.SummaryWidth).WithMin(44).WithPriority(0).Rules().OnScreen()
+	return column.Flex().WithWidth(diagnosis.SummaryWidth).WithMin(44).WithPriority(0).Rules().OnScreen()
 }
 
 func shortKindColumn() list.Column {
-	column := kindColumn(func(e *incidents.Entry) string { return e.Of.Kind }).WithPriority(3).WithMax(16)
-	column.Drawn = list.Of(func(e *incidents.Entry) string { return kube.ShortKind(e.Of.Kind) })
+	column := kindColumn(func(e *diagnosis.Entry) string { return e.Of.Kind }).WithPriority(3).WithMax(16)
+	column.Drawn = list.Of(func(e *diagnosis.Entry) string { return kube.ShortKind(e.Of.Kind) })
 
 	return column
 }
 
 func affectedColumn() list.Column {
-	column := list.Number("AFFECTS", "affected", func(e *incidents.Entry) int64 { return int64(e.Affected) })
-	column.Drawn = list.Of(func(e *incidents.Entry) string {
+	column := list.Number("AFFECTS", "affected", func(e *diagnosis.Entry) int64 { return int64(e.Affected) })
+	column.Drawn = list.Of(func(e *diagnosis.Entry) string {
 		if e.Depth > 0 || e.Affected == 0 {
 			return ""
 		}
@@ -90,16 +90,16 @@ func affectedColumn() list.Column {
 
 // whyColumn shows all sentences. In JSON, the evidence and the suspect are fields of their own.
 func whyColumn() list.Column {
-	column := list.Word("WHY", "why", (*incidents.Entry).Sentences).WithPriority(0).Flex().WithMin(32).Long().Beside()
-	column.Value = textField("why", (*incidents.Entry).Reason).Value
+	column := list.Word("WHY", "why", (*diagnosis.Entry).Sentences).WithPriority(0).Flex().WithMin(32).Long().Beside()
+	column.Value = textField("why", (*diagnosis.Entry).Reason).Value
 
 	return column
 }
 
 // describeEntry is for the lines below the list.
 func describeEntry(row feed.Row) list.Whole {
-	e := row.(*incidents.Entry)
-	whole := list.Whole{Title: incidents.Describe(e.ObjectName()) + ": " + e.Cause, Text: e.Sentences()}
+	e := row.(*diagnosis.Entry)
+	whole := list.Whole{Title: diagnosis.Describe(e.ObjectName()) + ": " + e.Cause, Text: e.Sentences()}
 
 	if age := time.Since(e.Examined); e.Log != "" && age > 2*time.Minute { // it could not be refreshed
 		whole.Title += " (log read " + figure.Age(age) + " ago)"
@@ -118,13 +118,13 @@ func sinceColumn(asOf func() time.Time) list.Column {
 
 	column.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 		text, style := age(r, now)
-		if now.Sub(r.(*incidents.Entry).Since) < newFaultAge {
+		if now.Sub(r.(*diagnosis.Entry).Since) < newFaultAge {
 			return text + " (new)", theme.Warn // comparisons in filters ignore what is in parentheses
 		}
 		return text, style
 	}
 	column.Drawn = func(r feed.Row) string { // in whole minutes, so that the list stands still
-		since := r.(*incidents.Entry).Since
+		since := r.(*diagnosis.Entry).Since
 		text, _ := column.Cell(r, asOf())
 		if elapsed := asOf().Sub(since); elapsed >= time.Minute && elapsed < time.Hour {
 			text, _ = column.Cell(r, since.Add(elapsed.Truncate(time.Minute)))

@@ -5,7 +5,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"fathom/analysis/incidents"
+	"fathom/analysis/diagnosis"
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/ui/pane"
@@ -20,7 +20,7 @@ type fold struct {
 	unfolded bool // by the user, or for print
 
 	hiding bool
-	muted  incidents.Muted
+	muted  diagnosis.Muted
 	count  *feed.Feed // of the muted incidents; nil while the pane is closed, or nothing was ever muted
 }
 
@@ -30,7 +30,7 @@ func (p *faultList) showsAll() bool {
 }
 
 func (p *faultList) applyFold() {
-	muted, hiding := p.Env.Incidents.Muted(), !p.showsAll()
+	muted, hiding := p.Env.Diagnosis().Muted(), !p.showsAll()
 	if muted == p.fold.muted && hiding == p.fold.hiding {
 		return
 	}
@@ -38,7 +38,7 @@ func (p *faultList) applyFold() {
 	p.fold.muted, p.fold.hiding = muted, hiding
 	p.Opened.Where = p.drillDown
 	if hiding {
-		p.Opened.Where = &pane.Where{Match: list.Of(func(e *incidents.Entry) bool { return e.Depth == 0 && !muted.Has(e) })}
+		p.Opened.Where = &pane.Where{Match: list.Of(func(e *diagnosis.Entry) bool { return e.Depth == 0 && !muted.Has(e) })}
 	}
 
 	p.Reopen()
@@ -51,8 +51,8 @@ func (p *faultList) countMuted() {
 		p.fold.count = nil
 	}
 
-	if muted := p.fold.muted; p.Search != nil && muted != (incidents.Muted{}) {
-		p.fold.count = p.Search.Feed(feed.Query{Match: list.Of(func(e *incidents.Entry) bool { return e.Depth == 0 && muted.Has(e) })})
+	if muted := p.fold.muted; p.Search != nil && muted != (diagnosis.Muted{}) {
+		p.fold.count = p.Search.Feed(feed.Query{Match: list.Of(func(e *diagnosis.Entry) bool { return e.Depth == 0 && muted.Has(e) })})
 	}
 }
 
@@ -76,8 +76,8 @@ func (p *faultList) toggleFold() tea.Cmd {
 }
 
 func (p *faultList) toggleMute() tea.Cmd {
-	return list.WithOne(p.Pane, func(e *incidents.Entry) tea.Cmd {
-		p.Env.Incidents.ToggleMute(e)
+	return list.WithOne(p.Pane, func(e *diagnosis.Entry) tea.Cmd {
+		p.Env.Diagnosis().ToggleMute(e)
 		p.Sync()
 
 		if p.fold.muted.Has(e) {
@@ -88,12 +88,12 @@ func (p *faultList) toggleMute() tea.Cmd {
 }
 
 // describeUnread leaves out the logs that are about to be read.
-func (p *faultList) describeUnread(view *incidents.View) (caveat coverage.Caveat) {
+func (p *faultList) describeUnread(view *diagnosis.Incidents) (caveat coverage.Caveat) {
 	if caveat.Text = view.VolumeDoubt(); caveat.Text != "" {
 		caveat.Mark = "volume usage unknown"
 	}
 
-	if state := p.State(); view.UnreadLogs() > 0 && state.Phase == feed.Live && state.Doing == "" {
+	if state := p.State(); view.UnreadLogs() > 0 && state.Phase == feed.Live && (state.Doing == "" || state.Refining) {
 		caveat.Mark = kube.JoinWith(caveat.Mark, ", ", figure.Plural(view.UnreadLogs(), "log")+" not read")
 		caveat.Text = kube.JoinWith(caveat.Text, " ", fmt.Sprintf("Logs of %s were not read.", figure.Plural(view.UnreadLogs(), "failing pod")))
 	}
@@ -132,7 +132,7 @@ func (p *faultList) State() feed.State {
 	state := p.mixed.State()
 	isRefreshing := state.Loading() || state.Phase == feed.Live && state.Doing != ""
 
-	if view, ok := p.Search.(*incidents.View); ok && isRefreshing && !view.Since.IsZero() {
+	if view, ok := p.Search.(*diagnosis.Incidents); ok && isRefreshing && !view.Since.IsZero() {
 		state.Doing = "as of " + figure.Age(max(0, p.Env.Now().Sub(view.Since))) + " ago, refreshing"
 	}
 

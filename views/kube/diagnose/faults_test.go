@@ -5,8 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"fathom/analysis/faults"
-	"fathom/analysis/incidents"
+	"fathom/analysis/diagnosis"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testviews"
@@ -28,12 +27,12 @@ func listFault(t *testing.T, of kinds.Resource, age time.Duration) *faultList {
 		t.Fatal(err)
 	}
 
-	fault := &faults.Fault{Meta: kinds.Meta{UID: "web", Name: "web"}, Of: of}
+	fault := &diagnosis.Fault{Meta: kinds.Meta{UID: "web", Name: "web"}, Of: of}
 	if age > 0 {
 		fault.Since = now.Add(-age)
 	}
 	rows := foundRows{feed.NewStaticSource(env.Group)}
-	rows.Set(testviews.Live(), &incidents.Entry{Fault: fault})
+	rows.Set(testviews.Live(), &diagnosis.Entry{Fault: fault})
 
 	p := opened.(*faultList)
 	p.Search = rows
@@ -65,7 +64,7 @@ func TestFaultsSuggestADiagnosis(t *testing.T) {
 	for want, of := range map[keymap.Intent]kinds.Resource{
 		"global.preview": kinds.ResourceOf(kinds.Deployments()),
 		"object.path":    kinds.ResourceOf(kinds.Services()),
-		keymap.Enter:     faults.Release,
+		keymap.Enter:     diagnosis.Release,
 	} {
 		if got := listFault(t, of, 0).Suggests(); got != want {
 			t.Errorf("%s: got %q, want %q", of.Kind, got, want)

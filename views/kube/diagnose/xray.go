@@ -81,7 +81,7 @@ func newXray(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		o = pane.Object{GVR: kinds.Deployments(), Kind: "Deployment", Namespace: r.Namespace}
 	}
 	of := xray.Of{Resource: kinds.Resource{GVR: o.GVR, Kind: o.Kind, Namespaced: true}, Namespace: o.Namespace, Name: o.Name}
-	p := newMixed(func() kube.Search { return xray.Open(env.Group, env.Hub, of) }, func(n N) (kinds.Resource, feed.Row) {
+	p := newMixed(func() kube.Search { return xray.Open(env.Group, env.Diagnosis(), of) }, func(n N) (kinds.Resource, feed.Row) {
 		if n.Row != nil {
 			return n.Of, n.Row
 		}

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"fathom/analysis/diagnosis"
 	"fathom/analysis/helm"
 	"fathom/internal/coverage"
 	"fathom/internal/run"
@@ -22,6 +23,7 @@ import (
 // releases are the rows of a list of releases. Only the Secret of a release says from which chart it was made, and that can have a megabyte. So
 // these are read once, one after the other, while the list is open.
 type releases struct {
+	verdicts  *diagnosis.Subscription
 	hub       *watchers.Hub
 	group     *run.Group
 	in        kinds.Resource // where Helm keeps them
@@ -51,17 +53,19 @@ const (
 	chartRetry         = 10 * time.Second // after a server error
 )
 
-func newReleases(h *watchers.Hub, g *run.Group, in kinds.Resource, namespace, of string) *releases {
-	return &releases{hub: h, group: g, in: in, namespace: namespace, of: of, charts: map[string]chart{}}
+func newReleases(service *diagnosis.Service, g *run.Group, in kinds.Resource, namespace, of string) *releases {
+	verdicts := service.Subscribe(diagnosis.Demand{Namespace: namespace, Resources: []kinds.Resource{diagnosis.Release}, Optional: true})
+	return &releases{hub: service.Hub(), verdicts: verdicts, group: g, in: in, namespace: namespace, of: of, charts: map[string]chart{}}
 }
 
 func (r *releases) key() watchers.Key { return watchers.Key{GVR: r.in.GVR, Namespace: r.namespace} }
 
 func (r *releases) begin() kube.Search {
 	asked := scan.Ask(r.group, r.hub, nil, scan.Question{
-		Watches: []scan.Watch{{Resource: r.in.GVR.Resource, Key: r.key(), Needed: true}},
-		Take:    r.takeSecrets,
-		Answer:  r.answer,
+		Watches:  []scan.Watch{{Resource: r.in.GVR.Resource, Key: r.key(), Needed: true}},
+		Verdicts: r.verdicts,
+		Take:     r.takeSecrets,
+		Answer:   r.answer,
 	})
 
 	r.asked.Store(asked)
@@ -108,7 +112,8 @@ func (r *releases) answer(ctx context.Context, lists scan.Lists) scan.Answer {
 		chart := r.charts[row.chartKey()]
 		coverage.Record(ctx, chart.gap)
 
-		row.Summary = chart.Summary
+		verdict := r.verdicts.Verdict(diagnosis.Release, &row.Meta)
+		row.Summary, row.health, row.problem = chart.Summary, verdict.Health, verdict.Why
 		if shown == nil || *shown != row {
 			shown = &row
 		}

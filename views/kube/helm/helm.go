@@ -2,12 +2,12 @@
 package helm
 
 import (
-	"strings"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/analysis/helm"
+	"fathom/internal/finding"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/pane"
@@ -27,6 +27,10 @@ type releaseRow struct {
 	previous   int // the revision before it that still exists; 0 if there is none
 	newest     int // the newest revision of the release
 	helm.Summary
+
+	// Only the newest revision has a verdict.
+	health  finding.Health
+	problem string
 }
 
 func (r *releaseRow) status() string { return r.Labels.Get("status") }
@@ -88,18 +92,20 @@ func newHelm(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	}
 	of, _, _ := helm.ParseSecretName(r.Object.Name)
 	p := &releaseList{}
-	p.Begin = newReleases(env.Hub, env.Group, in, r.Namespace, of).begin
+	p.Begin = newReleases(env.Diagnosis(), env.Group, in, r.Namespace, of).begin
 	l := list.Spec{
 		One: "release", Sort: "name", Labels: true,
 		Columns: []list.Column{
 			kube.NamespaceColumn(),
 			list.Styled("NAME", "name", func(h R) (string, theme.Style) { return h.release, theme.Strong }).WithWidth(24).WithMax(48).WithPriority(0),
 			list.Number("REVISION", "revision", func(h R) int64 { return int64(h.revision) }).WithPriority(2).WithMin(8),
-			list.Styled("STATUS", "status", func(h R) (string, theme.Style) { return h.status(), releaseStyle(h.status()) }).WithWidth(16).WithPriority(0).Rules(),
+			list.Styled("STATUS", "status", func(h R) (string, theme.Style) { return h.status(), h.style() }).WithWidth(16).WithPriority(0).Rules(),
 			list.Word("CHART", "chart", func(h R) string { return h.Chart }).WithWidth(24).WithMax(48).WithPriority(1),
 			list.Word("APP VERSION", "appVersion", func(h R) string { return h.App }).WithWidth(11).WithMax(24).WithPriority(2),
 			list.When("UPDATED", "updatedAt", R.updated).WithPriority(2),
 			list.Word("DESCRIPTION", "description", func(h R) string { return h.Description }).WithPriority(3).Flex().WithMin(20).Long(),
+			list.Word("PROBLEM", "problem", func(h R) string { return h.problem }).WithPriority(4).Flex().WithMin(16).OnlyWide().OnScreen(),
+			kube.VerdictField(func(h R) finding.Verdict { return finding.Verdict{Health: h.health} }),
 		},
 		None: "no Helm releases found in " + in.Kind + "s",
 	}
@@ -116,14 +122,13 @@ func newHelm(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	return p, p.List(env, r, l)
 }
 
-func releaseStyle(status string) theme.Style {
+func (r *releaseRow) style() theme.Style {
 	switch {
-	case status == "deployed":
-		return theme.Good
-	case status == "failed":
+	case r.status() == "failed": // also in the history, where it is no fault
 		return theme.Bad
-	case strings.HasPrefix(status, "pending"), status == "uninstalling", status == "unknown":
-		return theme.Warn
+	case r.health == finding.Unknown:
+		return theme.Dim
+	default:
+		return views.VerdictStyle(finding.Verdict{Health: r.health})
 	}
-	return theme.Dim
 }

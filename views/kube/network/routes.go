@@ -30,7 +30,7 @@ func newRoutes(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			return o.Namespace == r.Namespace && o.Kind == of.Kind && o.Name == of.Name
 		}
 	}
-	return kube.NewAnswered(env, r, network.Routes(shows), list.Spec{
+	return kube.NewAnswered(env, r, withFaults(network.Routes(shows), env.Diagnosis(), r.Namespace), list.Spec{
 		One: "route", Scope: scope, None: "No routes (Ingress, HTTPRoute, GRPCRoute, Route or Mapping) found" + kube.InWords(r.Namespace) + ".",
 		Enter: func(row feed.Row) tea.Cmd { return ask("path", r.Namespace, row.(R).URL()) },
 		Columns: []list.Column{

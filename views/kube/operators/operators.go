@@ -72,7 +72,7 @@ func newOperators(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			return of(r.(row))
 		})
 	}
-	return kube.NewAnswered(env, r, operators.Of(env.Hub, group), list.Spec{
+	return kube.NewAnswered(env, r, operators.Of(env.Diagnosis(), group), list.Spec{
 		One: "group", Scope: group, None: "This cluster has no custom resources.",
 		Enter: func(of feed.Row) tea.Cmd {
 			if group == "" {

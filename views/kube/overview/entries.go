@@ -7,6 +7,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/views/list"
+	"fathom/watchers/feed"
 )
 
 // entry is something that has a state and a sentence, such as a fault.
@@ -25,6 +26,7 @@ type entries struct {
 	n      int
 	at     func(i int) entry
 	widths []int // the least of each column
+	fits   *fits // may be nil
 }
 
 const (
@@ -77,8 +79,28 @@ func (l entries) with(p page, e entry, x, y, w int) page {
 	return page{append(p.shown, next), p.widths, p.rows + next.rows()}
 }
 
-// fit returns the first entries that fit into most rows. Only the very first one is cut if it must be.
-func (l entries) fit(w, most int) (best page) {
+// fits remembers the pages of entries that change far less often than they are drawn.
+type fits struct {
+	of    *feed.Snapshot
+	pages map[[2]int]page // by width and rows
+}
+
+// fit is [entries.layOut], remembered if the entries allow that.
+func (l entries) fit(w, most int) page {
+	if l.fits == nil {
+		return l.layOut(w, most)
+	}
+
+	size := [2]int{w, most}
+	if _, known := l.fits.pages[size]; !known {
+		l.fits.pages[size] = l.layOut(w, most)
+	}
+
+	return l.fits.pages[size]
+}
+
+// layOut returns the first entries that fit into most rows. Only the very first one is cut if it must be.
+func (l entries) layOut(w, most int) (best page) {
 	below, beside := page{widths: l.widths}, page{}
 	for i := 0; i < l.n && best.rows < most; i++ {
 		e, widths, x := l.at(i), slices.Clone(below.widths), indent
@@ -117,7 +139,8 @@ func (l entries) rows(w, most int) int { return l.fit(w, most).rows }
 // paint draws the entries that fit, and returns how many these are and how many rows they take.
 func (l entries) paint(s surface) (n, rows int) {
 	p := l.fit(s.W(), s.H())
-	for _, e := range p.shown {
+	for i, e := range p.shown {
+		e.entry = l.at(i) // its age may have changed, but not its width
 		s.Spans(1, rows, 1, []draw.Span{l.f.sign(e.level)})
 		x := indent
 		for j, c := range e.cells {

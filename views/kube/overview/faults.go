@@ -8,7 +8,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"fathom/analysis/incidents"
+	"fathom/analysis/diagnosis"
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/theme"
@@ -24,6 +24,9 @@ import (
 
 // fewFaultRows is what faults get on any screen. If they need more, a low screen shows one line for each.
 const fewFaultRows = 4
+
+// mostFits bounds the layouts that resizing the terminal leaves behind.
+const mostFits = 500
 
 // faultsPanel has the beginning of :faults.
 func (f *frame) faultsPanel() *panel {
@@ -43,23 +46,27 @@ func (f *frame) faultsPanel() *panel {
 		p.note = f.noted(aged(st, f.now), "")
 	}
 	if all.Len() == 0 {
-		l := entries{f, 1, func(int) entry { return f.noFaults() }, []int{0}}
+		l := entries{f: f, n: 1, at: func(int) entry { return f.noFaults() }, widths: []int{0}}
 		p.rows, p.paint = l.rows, func(s surface) *link { l.paint(s); return nil }
 		return p
 	}
+	if f.faultFits.of != all || len(f.faultFits.pages) > mostFits {
+		*f.faultFits = fits{of: all, pages: map[[2]int]page{}}
+	}
+
 	describe := describeIncident
-	l := entries{f, all.Len(), func(i int) entry {
-		x := all.Row(i).(*incidents.Entry)
+	l := entries{f: f, n: all.Len(), at: func(i int) entry {
+		x := all.Row(i).(*diagnosis.Entry)
 		level := views.VerdictStyle(x.Impact())
 		return entry{"fault/" + x.ID(), level, [][]draw.Span{{span(x.Cause, level)}, f.since(x.Since), f.object(x.Of.Kind, x.Namespace, x.Name)}, describe(x),
 			func() tea.Cmd { return kube.ExplainFault(f.env, x.Fault) }}
-	}, []int{0, ageWidth, 0}}
+	}, widths: []int{0, ageWidth, 0}, fits: f.faultFits}
 	p.count, p.rows = figure.Count(all.Len()), l.rows
 	paint := l.paint
 	if _, margin := f.border(); f.h < tall && !l.fitsWhole(f.w-margin, fewFaultRows) {
 		p.rows = upTo(1, l.n)
 		paint = l.paintLines
-		describe = func(e *incidents.Entry) string { return e.Summary }
+		describe = func(e *diagnosis.Entry) string { return e.Summary }
 	}
 	p.paint = func(s surface) *link {
 		n, _ := paint(s)
@@ -72,7 +79,7 @@ func (f *frame) faultsPanel() *panel {
 }
 
 // describeIncident counts the victims, which have no entry of their own. A node names them itself.
-func describeIncident(e *incidents.Entry) string {
+func describeIncident(e *diagnosis.Entry) string {
 	text := kube.JoinWith(e.Why, " ", e.Setting)
 	if e.Victims > 0 && e.Of.GVR != kinds.Nodes() {
 		text += " Affects " + figure.Plural(e.Affected, "workload") + "."
@@ -142,14 +149,14 @@ func (f *frame) warningsPanel() *panel {
 		return nil
 	}
 	o := f.pic.Value
-	l := entries{f, len(o.Warnings), func(i int) entry {
+	l := entries{f: f, n: len(o.Warnings), at: func(i int) entry {
 		w := &o.Warnings[i]
 		return entry{strings.Join([]string{"warning", w.Kind, w.Namespace, w.Object, w.Reason}, "/"), theme.Warn,
 			[][]draw.Span{f.since(w.Last), {span(reasonOf(w), theme.Warn)}, f.object(w.Kind, objectNamespace(w), w.Object)}, w.Message, opens(eventsOf(w))}
-	}, []int{ageWidth, 0, 0}}
+	}, widths: []int{ageWidth, 0, 0}}
 	return &panel{title: "Warnings", count: figure.Count(o.WarnTotal), note: f.noted(f.stale(kinds.Events(), f.now), "in the last "+figure.Age(o.Window)),
 		rows: func(w, most int) int {
-			if first := (entries{f, 1, l.at, l.widths}); first.rows(w, most+1) > most {
+			if first := (entries{f: f, n: 1, at: l.at, widths: l.widths}); first.rows(w, most+1) > most {
 				return 0
 			}
 			return l.rows(w, most)

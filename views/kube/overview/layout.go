@@ -49,13 +49,14 @@ func bandOf(panels ...*panel) *band {
 // frame draws the overview once.
 type frame struct {
 	*data
-	env   *views.Env
-	th    *theme.Theme
-	now   time.Time
-	wraps wraps
-	w, h  int
-	left  int // rows that no band has yet
-	spots []spot
+	env       *views.Env
+	th        *theme.Theme
+	now       time.Time
+	wraps     wraps
+	faultFits *fits
+	w, h      int
+	left      int // rows that no band has yet
+	spots     []spot
 
 	control []line // see controlLines
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"fathom/analysis/capacity"
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
 	"fathom/internal/finding"
 	"fathom/theme"
 	"fathom/views"
@@ -88,7 +88,7 @@ func mapOf(nodes []*kinds.NodeRow, requested map[string]kinds.Amount, allPods bo
 	cells := make([]cell, len(nodes))
 	ready, hasMachines := 0, slices.ContainsFunc(nodes, func(n *kinds.NodeRow) bool { return !n.Virtual })
 	for i, n := range nodes {
-		v := faults.OfNode(n, now)
+		v := diagnosis.OfNode(n, now)
 		t := tile{cell: cell{views.VerdictStyle(v), -1}, node: n, name: strings.TrimSuffix(n.Name, domain), cause: v.Cause, has: requested[n.Name]}
 		known, isSummed, allocatable := allPods, true, n.Allocatable
 		if n.Virtual { // it has no capacity, and its pods take none of the machines'

@@ -9,8 +9,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"fathom/analysis/faults"
-	"fathom/analysis/incidents"
+	"fathom/analysis/diagnosis"
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/ui/draw"
@@ -30,14 +29,15 @@ type overview struct {
 	ref  pane.Ref
 	data data
 
-	search *incidents.View
+	search *diagnosis.Incidents
 	open   *sources // nil while the pane is closed
 
-	wraps  wraps
-	spots  []spot // of the last frame
-	cursor spot
-	at     int  // of the cursor in spots
-	moved  bool // the user has chosen the spot
+	wraps     wraps
+	faultFits fits
+	spots     []spot // of the last frame
+	cursor    spot
+	at        int  // of the cursor in spots
+	moved     bool // the user has chosen the spot
 }
 
 // sources are what an open overview reads. Which of the optional ones it needs depends on what the user may see.
@@ -165,7 +165,7 @@ func (p *overview) Sync() bool {
 		}
 		take(&d.faults, s.faults.Snapshot(), &changed)
 		if d.listsWorkloads() {
-			s.openWorkloads(h, d.namespace)
+			s.openWorkloads(p.env.Diagnosis(), d.namespace)
 		}
 		for i, f := range s.workloads {
 			if f != nil && (!f.Snapshot().State.Loading() || d.workloads[i] == nil) {
@@ -174,7 +174,7 @@ func (p *overview) Sync() bool {
 		}
 		p.syncUsage(&changed)
 		d.health, d.saved, d.serverless = h.APIHealth(), p.env.Lacks(views.Watch) != nil, p.env.Source != nil && h.API() == nil
-		d.statusless = faults.StatusesRemoved(h)
+		d.statusless = diagnosis.StatusesRemoved(h)
 		d.version = p.env.Source.Choice().From.ServerVersion()
 		d.api = !d.serverless || views.IsUncollected(d.of(kinds.Pods())) ||
 			d.of(kinds.Pods()).Phase != feed.Unsupported // an etcd need not be that of Kubernetes
@@ -239,7 +239,7 @@ func (p *overview) Draw(a draw.Area, focused bool) {
 	if a.W() <= 0 || a.H() <= 0 {
 		return
 	}
-	f := &frame{data: &p.data, env: p.env, th: p.env.Theme, now: p.env.AsOf(), wraps: p.wraps, w: a.W(), h: a.H()}
+	f := &frame{data: &p.data, env: p.env, th: p.env.Theme, now: p.env.AsOf(), wraps: p.wraps, faultFits: &p.faultFits, w: a.W(), h: a.H()}
 	f.draw(a)
 	p.spots = f.spots
 	if p.settle(); len(p.spots) > 0 {

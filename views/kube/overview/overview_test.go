@@ -11,7 +11,7 @@ import (
 	"github.com/charmbracelet/x/exp/golden"
 	corev1 "k8s.io/api/core/v1"
 
-	"fathom/analysis/incidents"
+	"fathom/analysis/diagnosis"
 	"fathom/internal/config/remember"
 	"fathom/internal/finding"
 	"fathom/internal/testutil/testenv"
@@ -123,9 +123,9 @@ func TestFaultsAreThoseOfTheList(t *testing.T) {
 		all.Open()
 		defer all.Close()
 		watch(all, 10*time.Second)
-		var want []*incidents.Entry
+		var want []*diagnosis.Entry
 		for testviews.Frame(all, 200, 50); ; all.Do(keymap.Down) {
-			f := all.(interface{ Row() feed.Row }).Row().(*incidents.Entry)
+			f := all.(interface{ Row() feed.Row }).Row().(*diagnosis.Entry)
 			if slices.Contains(want, f) {
 				break
 			}
@@ -282,9 +282,9 @@ func TestProblemsOfTheNamespaceComeFirst(t *testing.T) {
 
 func TestSentencesBeginInOneColumn(t *testing.T) {
 	names := []string{"a", "a-name-that-is-rather-long", "medium-name"}
-	l := entries{&frame{wraps: wraps{}}, len(names), func(i int) entry {
+	l := entries{f: &frame{wraps: wraps{}}, n: len(names), at: func(i int) entry {
 		return entry{cells: [][]draw.Span{{span(names[i], 0)}}, text: "Container app ends with exit code 3 soon after each start."}
-	}, []int{0}}
+	}, widths: []int{0}}
 	for w, want := range map[int]int{120: indent + len(names[1]) + 2, 80: indent + len(names[1]) + 2, 45: indent} {
 		p := l.fit(w, 20)
 		if len(p.shown) != len(names) || slices.ContainsFunc(p.shown, func(e laid) bool { return e.x != want }) {

@@ -37,7 +37,7 @@ func (f *frame) planePanel() (p *panel, alarm bool) {
 				some = append(some, f.entryOf(l))
 			}
 		}
-		return entries{f, len(some), func(i int) entry { return some[i] }, []int{11}}
+		return entries{f: f, n: len(some), at: func(i int) entry { return some[i] }, widths: []int{11}}
 	}
 	forms := []entries{
 		listOf(func(line) bool { return true }),

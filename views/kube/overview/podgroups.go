@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
 	"fathom/views"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
@@ -43,7 +43,7 @@ func (d *data) groupTroubledPods(troubled *feed.Snapshot, now time.Time) []line 
 			key = podGroupKey{status: status}
 		}
 
-		level := views.VerdictStyle(faults.PodHealth(pod, now))
+		level := views.VerdictStyle(diagnosis.PodHealth(pod, now))
 		message := pod.MessageAt(now)
 
 		group := groups[key]

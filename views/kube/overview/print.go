@@ -11,7 +11,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/internal/finding"
@@ -58,7 +58,7 @@ func (p *overview) Print(bool) (views.Printed, bool, error) {
 		return views.Printed{}, false, errors.New(d.state().Why)
 	}
 	if s != nil && s.troubled == nil {
-		s.openWorkloads(p.env.Hub, d.namespace)
+		s.openWorkloads(p.env.Diagnosis(), d.namespace)
 		s.troubled = p.env.Hub.Open(watchers.Key{GVR: kinds.Pods(), Namespace: d.namespace},
 			feed.Query{Match: list.Of(func(p *kinds.PodRow) bool { return p.Loops || p.Class != kinds.PodRunning })})
 	}
@@ -186,7 +186,7 @@ func (d *data) nodeLines(now time.Time) []line {
 	add := func(word string, is func(*kinds.NodeRow, finding.Verdict) bool) {
 		n, level := 0, theme.Dim
 		for _, node := range d.pic.Value.Nodes {
-			if v := faults.OfNode(node, now); is(node, v) {
+			if v := diagnosis.OfNode(node, now); is(node, v) {
 				n, level = n+1, worst(level, views.VerdictStyle(v))
 			}
 		}

@@ -8,7 +8,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
 	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/theme"
@@ -35,10 +35,10 @@ func (d *data) listsWorkloads() bool {
 }
 
 // openWorkloads follows the workloads with the verdicts that their lists have, the worst first.
-func (s *sources) openWorkloads(h *watchers.Hub, namespace string) {
+func (s *sources) openWorkloads(service *diagnosis.Service, namespace string) {
 	for i, gvr := range workloadResources {
 		if s.workloads[i] == nil {
-			s.workloads[i] = h.Join(watchers.Join{Of: watchers.Key{GVR: gvr, Namespace: namespace}, Judge: faults.ForList(h, kinds.ResourceOf(gvr), namespace)},
+			s.workloads[i] = service.Hub().Join(watchers.Join{Of: watchers.Key{GVR: gvr, Namespace: namespace}, Verdicts: service.SubscribeRows(kinds.ResourceOf(gvr), namespace)},
 				feed.Query{Key: worstWorkload, Sort: "state"})
 		}
 	}

@@ -3,7 +3,7 @@ package placement
 import (
 	"cmp"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/internal/safe"
@@ -44,7 +44,7 @@ func (p *placement) nodeSign(n *placedNode) (rune, theme.Style) {
 		return p.env.Theme.Glyphs().Unknown, theme.Dim
 	}
 
-	style := views.VerdictStyle(faults.OfNode(n.Node, p.env.AsOf()))
+	style := views.VerdictStyle(diagnosis.OfNode(n.Node, p.env.AsOf()))
 	if style == theme.Dim { // cordoned
 		return p.env.Theme.Glyphs().Gone, style
 	}

@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
 	"fathom/cluster"
 	"fathom/internal/conditions"
 	"fathom/internal/coverage"
@@ -38,9 +38,9 @@ type about struct {
 	kind      kube.Kind // zero: it has no typed rows
 	row       feed.Row  // nil then
 	verdict   finding.Verdict
-	fault     *faults.Fault // may be nil
-	culprit   *kinds.PodRow // the pod that explains a fault, or nil
-	typed     any           // the object, such as a *corev1.Pod; nil, too
+	fault     *diagnosis.Fault // may be nil
+	culprit   *kinds.PodRow    // the pod that explains a fault, or nil
+	typed     any              // the object, such as a *corev1.Pod; nil, too
 	pods      []*kinds.PodRow
 	phase     string   // of an object without a row
 	says      []string // why it is so, what it waits for, conditions that are not as they should be
@@ -49,7 +49,7 @@ type about struct {
 	events    []*kinds.EventRow
 	silent    string // why there are no events
 	log       logOf
-	diagnosis diagnosis
+	diagnosis background
 
 	requested kinds.Amount // by the pods of a node, if all are known
 }
@@ -141,8 +141,9 @@ func readAbout(ctx context.Context, env *views.Env, o pane.Object) (about, error
 	if failed != nil {
 		a.silent = whyNot(failed, "list events", o.Namespace)
 	}
-	if of := (kinds.Resource{GVR: o.GVR, Kind: o.Kind, Namespaced: o.Namespace != ""}); object != nil && faults.Judged(of) {
-		a.verdict, a.fault = faults.Once(ctx, env.Hub, of, a.row, object, env.AsOf(), slices.Concat(feed.AsRows(a.events), feed.AsRows(a.pods))...)
+	if of := (kinds.Resource{GVR: o.GVR, Kind: o.Kind, Namespaced: o.Namespace != ""}); object != nil && diagnosis.Judged(of) {
+		known := slices.Concat(feed.AsRows(a.events), feed.AsRows(a.pods))
+		a.verdict, a.fault = env.Diagnosis().Inspect(ctx, diagnosis.Object{Of: of, Row: a.row, Whole: object, Known: known}, env.AsOf())
 		if a.fault != nil {
 			a.culprit = a.fault.PodRow
 		}
@@ -302,7 +303,7 @@ func (s *subject) pods(of watchers.Query, log bool) (pods []*kinds.PodRow, known
 		if p, ok := r.(*kinds.PodRow); ok {
 			pods = append(pods, p)
 			class := p.ClassAt(s.now)
-			if class == kinds.PodFailing && faults.PodHealth(p, s.now).Health == finding.Resting {
+			if class == kinds.PodFailing && diagnosis.PodHealth(p, s.now).Health == finding.Resting {
 				ended++
 			} else {
 				count[class]++
@@ -332,7 +333,7 @@ func (s *subject) pods(of watchers.Query, log bool) (pods []*kinds.PodRow, known
 	why, told := "", 0
 	for _, p := range pods {
 		class := p.ClassAt(s.now)
-		if h := faults.PodHealth(p, s.now).Health; h == finding.Fine || h == finding.Resting || told == most {
+		if h := diagnosis.PodHealth(p, s.now).Health; h == finding.Fine || h == finding.Resting || told == most {
 			continue
 		}
 		text := p.Name + " " + p.StatusAt(s.now)

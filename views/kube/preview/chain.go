@@ -3,7 +3,7 @@ package preview
 import (
 	"context"
 
-	"fathom/analysis/incidents"
+	"fathom/analysis/diagnosis"
 	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -11,14 +11,14 @@ import (
 	"fathom/watchers/kinds"
 )
 
-// diagnosis is what lies behind the object's fault.
-type diagnosis struct {
-	chain  incidents.Chain
+// background is what lies behind the object's fault.
+type background struct {
+	chain  diagnosis.Chain
 	before before
 }
 
-func diagnose(ctx context.Context, env *views.Env, a *about, o pane.Object) diagnosis {
-	d := diagnosis{chain: env.Incidents.Follow(ctx, kube.Diagnosed(env), a.fault)}
+func diagnose(ctx context.Context, env *views.Env, a *about, o pane.Object) background {
+	d := background{chain: env.Diagnosis().Follow(ctx, a.fault)}
 
 	_, isWorkload := a.row.(*kinds.WorkloadRow)
 	if _, isPod := a.row.(*kinds.PodRow); (isWorkload || isPod) && !a.verdict.Since.IsZero() {
@@ -30,7 +30,7 @@ func diagnose(ctx context.Context, env *views.Env, a *about, o pane.Object) diag
 
 // tell continues the verdict with the evidence for each link, from the symptom to the cause, and ends with the next step.
 // The object's own log is shown apart.
-func (d diagnosis) tell(t *sheet) {
+func (d background) tell(t *sheet) {
 	const indent = 2
 
 	links := d.chain.Links
@@ -42,7 +42,7 @@ func (d diagnosis) tell(t *sheet) {
 	d.before.tell(t)
 
 	for _, cause := range links[1:] {
-		t.say(0, views.VerdictStyle(cause.Verdict), "Cause: "+incidents.Describe(cause.ObjectName()), theme.Default, ": "+cause.Why)
+		t.say(0, views.VerdictStyle(cause.Verdict), "Cause: "+diagnosis.Describe(cause.ObjectName()), theme.Default, ": "+cause.Why)
 
 		if cause.Log != "" {
 			t.say(indent, theme.Dim, "Log: ", theme.Default, cause.Log)

@@ -158,7 +158,7 @@ func (p *preview) Update(msg any) tea.Cmd {
 		}
 		p.about, p.at, p.err, p.logWhy = m, p.env.Now(), nil, ""
 		return tea.Batch(p.readLog(), p.readDiagnosis())
-	case diagnosis:
+	case background:
 		p.about.diagnosis = m
 	case previewLog:
 		p.log.Clear()

@@ -36,7 +36,7 @@ func View() views.View {
 
 func newVirt(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type M = *virt.Machine
-	return kube.NewSubjects(env, r, virt.Of(r.Namespace), list.Spec{
+	return kube.NewSubjects(env, r, virt.Of(env.Diagnosis(), r.Namespace), list.Spec{
 		One: "machine", None: "No virtual machines" + kube.InWords(r.Namespace) + ".",
 		Enter: func(row feed.Row) tea.Cmd {
 			if m := row.(M); m.Pod != "" {

@@ -13,7 +13,7 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/registry"
-	"fathom/analysis/faults"
+	"fathom/analysis/diagnosis"
 	"fathom/analysis/volumes"
 	"fathom/internal/figure"
 	"fathom/internal/finding"
@@ -73,7 +73,7 @@ func newVolumes(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		switch n := r.(C).Used; {
 		case n < 0:
 			return "-", theme.Dim
-		case n >= faults.AlmostFull:
+		case n >= diagnosis.AlmostFull:
 			return fmt.Sprint(n, "%"), theme.Warn
 		default:
 			return fmt.Sprint(n, "%"), theme.Default
@@ -93,7 +93,7 @@ func newVolumes(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		}
 		return fmt.Sprint(r.(C).Snapshots), theme.Default
 	}
-	return kube.NewSubjects(env, r, volumes.Of(env.Hub, r.Namespace, api, why), list.Spec{
+	return kube.NewSubjects(env, r, volumes.Of(env.Diagnosis(), r.Namespace, api, why), list.Spec{
 		One: "PVC", None: "No PVCs" + kube.InWords(r.Namespace) + ".", Sort: "state",
 		Enter: func(row feed.Row) tea.Cmd {
 			return kube.GoDown(env, kube.Kind{}, kube.ObjectOf(row.(C).Subject()), row)
@@ -103,9 +103,9 @@ func newVolumes(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			list.Styled("STATE", "state", func(c C) (string, theme.Style) {
 				if c.Health == finding.Fine {
 					return cmp.Or(c.Cause, "in use"), theme.Good
-				} else if c.Cause == faults.NodeLost {
+				} else if c.Cause == diagnosis.NodeLost {
 					return c.Cause, theme.Warn
-				} else if c.Health.IsFault() && c.Cause != faults.Volume { // that cause would say nothing here
+				} else if c.Health.IsFault() && c.Cause != diagnosis.Volume { // that cause would say nothing here
 					return c.Cause, views.VerdictStyle(c.Verdict)
 				}
 				return kube.VerdictWord(c.Verdict), views.VerdictStyle(c.Verdict)

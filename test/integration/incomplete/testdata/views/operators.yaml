@@ -1,3 +1,4 @@
 command: operators
 identity: [name]
 claims: [state, verdict]
+warns: [endpointslices.discovery.k8s.io, events, namespaces, pods, replicasets.apps, services]

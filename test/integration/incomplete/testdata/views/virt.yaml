@@ -2,3 +2,4 @@ command: virt -A
 identity: [namespace, name]
 claims: [state, verdict]
 needs: [virtualmachines.kubevirt.io]
+warns: [events]

@@ -1,0 +1,86 @@
+package diagnosis
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"fathom/internal/coverage"
+	"fathom/watchers"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+)
+
+// longestChain limits the reads of a preview.
+const longestChain = 5
+
+// Chain leads from a fault to its cause.
+type Chain struct {
+	Links []*Entry // the fault itself, and then each one's cause
+	// Dependencies are the objects that the fault itself has been traced to.
+	Dependencies []kinds.ObjectName
+}
+
+// Follow finds the cause of one fault, without a search. It reads one log for each link, unless that was just done.
+func (e *Service) Follow(ctx context.Context, fault *Fault) (chain Chain) {
+	ctx = coverage.Untracked(ctx)
+	r := e.sources.newRound()
+
+	var all []*Fault
+	examined := map[*Fault]*examination{}
+
+	for next := fault; next != nil && len(all) < longestChain; {
+		all = append(all, next)
+		if isExaminable(next) {
+			examined[next] = e.examiner.examine(ctx, r, next, next == fault)
+		}
+		next = e.firstFault(ctx, candidates(next, cmp.Or(examined[next], unexamined)), all)
+	}
+
+	members := link(all, func(f *Fault) *examination { return examined[f] })
+	own := members[slices.IndexFunc(members, func(m *member) bool { return m.Fault == fault })]
+
+	for m := own; m != nil; m = m.cause {
+		chain.Links = append(chain.Links, m.Entry)
+	}
+	chain.Dependencies = own.found.dependencies(fault)
+
+	return chain
+}
+
+// firstFault returns the fault of the first object that has one, and that is not in the chain yet.
+func (e *Service) firstFault(ctx context.Context, names []kinds.ObjectName, chain []*Fault) *Fault {
+	for _, name := range names {
+		covers := func(f *Fault) bool {
+			return f.ObjectName() == name || slices.Contains(f.StandsFor, name) || f.PodRow != nil && f.PodRow.BelongsTo() == name && f.Of.GVR == kinds.Pods()
+		}
+		if slices.ContainsFunc(chain, covers) {
+			return nil
+		}
+
+		if fault := e.faultOf(ctx, name); fault != nil && !fault.IsLatent() {
+			return fault
+		}
+	}
+
+	return nil
+}
+
+// faultOf returns nil for a kind without verdicts, and so never reads a Secret.
+func (e *Service) faultOf(ctx context.Context, name kinds.ObjectName) *Fault {
+	of, ok := watchers.ResourceNamed(ctx, e.Hub(), name)
+	if !ok || !Judged(of) {
+		return nil
+	}
+
+	object := e.Hub().Get(ctx, of.GVR, name.Namespace, name.Name).Object
+	if object == nil {
+		return nil
+	}
+
+	row, _ := kinds.RowOf(object.DeepCopy(), of)
+	events, _ := e.Hub().EventsAbout(ctx, name.Kind, name.Namespace, name.Name, string(object.GetUID())) // without them, it says less
+	_, fault := e.Inspect(ctx, Object{Of: of, Row: row, Whole: object, Known: feed.AsRows(events)}, e.Hub().Now())
+
+	return fault
+}

@@ -1,0 +1,111 @@
+package diagnosis
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"fathom/analysis/network"
+	"fathom/internal/finding"
+	"fathom/internal/logline"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+)
+
+// Entry is a fault, and its place in an incident. It is immutable once it is in a feed. All texts are untrusted.
+type Entry struct {
+	*Fault
+	Diagnosis
+
+	incident *identity // shared by its entries
+}
+
+// Diagnosis is what is known of a fault besides its verdict.
+type Diagnosis struct {
+	Summary  string // for its row, the fact first
+	Setting  string // what its error has been traced to
+	Step     string // what to do; empty for a victim
+	Log      string // the error line
+	Suspect  string // a sentence on the changes before it began
+	Examined time.Time
+
+	// CausedBy is the object with the fault behind this one, or the dependency that the incident's members share.
+	CausedBy kinds.ObjectName
+	Because  string // that, in a sentence
+
+	Depth    int // 0 for the entry that stands for the incident
+	Victims  int // the entries beneath it
+	Affected int // workloads, with those of its victims
+	// Worst is the highest severity among it and its victims.
+	Worst finding.Severity
+	// Order puts the worst incident first, and each victim after its cause. It holds across clusters.
+	Order feed.SortKey
+}
+
+// Same implements [scan.Row].
+func (e *Entry) Same(other *Entry) bool {
+	return e.Diagnosis == other.Diagnosis && *e.incident == *other.incident && e.Fault.Same(other.Fault)
+}
+
+// Impact is the verdict that decides its colour: a harmless-looking policy may have taken workloads down.
+func (e *Entry) Impact() finding.Verdict { return finding.Faulty(finding.Finding{Severity: e.Worst}) }
+
+// Reason returns the verdict's reason, and for a victim its cause.
+func (e *Entry) Reason() string { return sentences(e.Why, e.Because) }
+
+// Evidence returns the setting, the next step and the error line.
+func (e *Entry) Evidence() string {
+	if e.Log == "" {
+		return sentences(e.Setting, e.Step)
+	}
+
+	return sentences(e.Setting, e.Step, "Log: "+e.Log)
+}
+
+// Sentences returns all that is known.
+func (e *Entry) Sentences() string { return sentences(e.Reason(), e.Suspect, e.Evidence()) }
+
+func sentences(all ...string) string {
+	return strings.Join(slices.DeleteFunc(all, func(s string) bool { return s == "" }), " ")
+}
+
+// Describe returns "StatefulSet shop/db", or "" for the zero name.
+func Describe(name kinds.ObjectName) string {
+	return strings.TrimSpace(name.Kind + " " + network.Full(name))
+}
+
+// longestLine is how much of an error line is quoted, in runes.
+const longestLine = 240
+
+func shorten(line string) string {
+	if runes := []rune(line); len(runes) > longestLine {
+		return string(runes[:longestLine]) + "..."
+	}
+
+	return line
+}
+
+// describe fills in what the examination has found. Texts are only joined here and in the methods above.
+func (m *member) describe() {
+	found := m.found
+	m.Summary = abbreviate(m.Short, m.Short == strings.TrimSuffix(m.Why, "."))
+	m.Step, m.Suspect, m.Examined = cmp.Or(found.Next, m.Next), found.suspect, found.at
+
+	if !m.Names(found.Culprit) {
+		m.Setting = found.Why
+	}
+	if found.IsLogged && !found.repeatsStatus {
+		m.Log = shorten(found.Error.Line)
+	}
+
+	switch {
+	case found.Short != "" && m.cause == nil:
+		m.Summary = found.Short
+	case found.state == "" && found.Error.Class == logline.NoSuchFile && found.Why == "": // a web server logs each 404
+	case m.Log != "" && found.Error.IsError:
+		m.Summary = cmp.Or(found.state, m.Cause) + ": " + strings.Replace(found.gist, "panic: runtime error:", "panic:", 1)
+	case m.Log != "":
+		m.Summary += "; last line: " + found.gist
+	}
+}

@@ -1,0 +1,269 @@
+package diagnosis
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/charmbracelet/x/ansi"
+	corev1 "k8s.io/api/core/v1"
+
+	"fathom/analysis/diagnosis/internal/rootcause"
+	"fathom/analysis/history"
+	"fathom/analysis/network"
+	"fathom/internal/coverage"
+	"fathom/internal/logline"
+	"fathom/watchers"
+	"fathom/watchers/kinds"
+	"fathom/watchers/podlogs"
+	"fathom/watchers/stored"
+)
+
+const (
+	logLines       = 100
+	mostContainers = 3 // of one pod
+
+	logTimeout = 15 * time.Second
+	// examineTimeout is for the reads that hang without a limit of their own.
+	examineTimeout = 2 * time.Minute
+)
+
+// examination is what a closer look at a fault has shown. It is immutable.
+type examination struct {
+	rootcause.Explanation
+	at      time.Time // of the wall clock
+	retried time.Time // when a later one has failed to read the log
+
+	state         string // of the container: "exit 1"
+	gist, wording string // of the error
+	repeatsStatus bool   // the termination message has the same line
+	lacksLog      bool   // reading it has failed
+	suspect       string
+}
+
+func (x *examination) lastTried() time.Time { return cmp.Or(x.retried, x.at) }
+
+func (x *examination) withoutFinding() *examination {
+	out := *x
+	out.Finding = rootcause.Finding{}
+
+	return &out
+}
+
+// sources are what the diagnosis reads.
+type sources struct {
+	Hub    *watchers.Hub
+	Source *stored.Chooser // for the history that is already loaded; may be nil
+}
+
+// round examines some faults, which share what it reads of the network.
+type round struct {
+	sources
+	tracer *network.Tracer
+}
+
+func (c sources) newRound() *round {
+	return &round{sources: c, tracer: network.NewTracer(c.Hub)}
+}
+
+// isExaminable leaves out what has no pod template, and pods that wait for their node or are being deleted.
+func isExaminable(f *Fault) bool {
+	if pod := f.PodRow; pod != nil {
+		return f.Of.GVR != kinds.CronJobs() && pod.Class != kinds.PodTerminating && pod.Class != kinds.PodUnknown && pod.Message != kinds.NotConfirmed
+	}
+
+	_, isWorkload := f.Row.(*kinds.WorkloadRow)
+	return isWorkload && f.Of != Operator && !f.Since.IsZero()
+}
+
+// examine leaves out what it cannot read.
+func (r *round) examine(ctx context.Context, f *Fault) *examination {
+	ctx, cancel := r.limit(coverage.Untracked(ctx), examineTimeout) // no verdict depends on these reads
+	defer cancel()
+
+	x := &examination{}
+	if pod := r.readPod(ctx, f.PodRow); pod != nil {
+		x = r.examinePod(ctx, f, pod)
+	} else {
+		x.lacksLog = hasLog(f)
+	}
+
+	x.gist, x.suspect, x.at = shorten(x.Error.Gist()), r.findSuspect(ctx, f, x), time.Now()
+	x.wording = wordingOf(x.gist)
+
+	return x
+}
+
+func hasLog(f *Fault) bool { return f.PodRow != nil && f.MayBeVictim() }
+
+func (r *round) readPod(ctx context.Context, row *kinds.PodRow) *corev1.Pod {
+	if row == nil {
+		return nil
+	}
+
+	found := r.Hub.Get(ctx, kinds.Pods(), row.Namespace, row.Name)
+	if !found.Found() {
+		return nil
+	}
+
+	_, typed := kinds.RowOf(found.Object, kinds.ResourceOf(kinds.Pods()))
+	pod, _ := typed.(*corev1.Pod)
+
+	return pod
+}
+
+// examinePod prefers the container that the fault names. If that has no error, it may only wait for another one.
+func (r *round) examinePod(ctx context.Context, f *Fault, pod *corev1.Pod) *examination {
+	row, now := f.PodRow, r.Hub.Now()
+
+	named := corev1.ContainerStatus{Name: row.Failing}
+	restarts := row.CrashLooping(now) || row.InSlowLoop(now)
+	if restarts {
+		named.Name = cmp.Or(row.Container, row.Failing)
+	}
+
+	var others []corev1.ContainerStatus
+	for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+		hasCompleted := status.State.Terminated != nil && status.State.Terminated.ExitCode == 0
+
+		if status.Name == named.Name {
+			named = status
+		} else if !status.Ready && !hasCompleted && hasRun(status) {
+			others = append(others, status)
+		}
+	}
+
+	first := r.examineContainer(ctx, f, pod, named, restarts)
+	if first.Why != "" || first.Error.IsError || !f.MayBeVictim() {
+		return first
+	}
+
+	for _, status := range others[:min(len(others), mostContainers-1)] {
+		if x := r.examineContainer(ctx, f, pod, status, false); x.Error.IsError {
+			x.state = "container " + status.Name
+			return x
+		}
+	}
+
+	return first
+}
+
+func hasRun(status corev1.ContainerStatus) bool {
+	return status.State.Running != nil || status.State.Terminated != nil || status.LastTerminationState.Terminated != nil
+}
+
+func (r *round) examineContainer(ctx context.Context, f *Fault, pod *corev1.Pod, status corev1.ContainerStatus, restarts bool) *examination {
+	x := &examination{}
+	failure := rootcause.Failure{Pod: pod, Row: f.PodRow, Container: status.Name, Probe: f.ProbeOutput(), MayBeVictim: f.MayBeVictim()}
+
+	running := status.State.Running != nil
+	last := cmp.Or(status.State.Terminated, status.LastTerminationState.Terminated)
+	ended := last != nil && (restarts || !running)
+
+	// The errors of a program that was killed are not why it ended.
+	if failure.Crashed = ended && !slices.Contains([]int32{0, 137, 143}, last.ExitCode); failure.Crashed {
+		x.state = fmt.Sprint("exit ", last.ExitCode)
+	}
+
+	if hasRun(status) {
+		var err error
+		failure.Log, err = r.readLogs(ctx, pod, status, ended && running, ended && status.RestartCount > 0)
+		x.lacksLog = err != nil && hasLog(f)
+	}
+
+	x.Explanation = rootcause.Explain(ctx, r.Hub, r.tracer, failure)
+	x.repeatsStatus = ended && x.Error.Line != "" && strings.Contains(last.Message, x.Error.Line)
+
+	return x
+}
+
+// readLogs reads the log of the run that failed and, if that has no error, of the other run in the same loop.
+func (r *round) readLogs(ctx context.Context, pod *corev1.Pod, status corev1.ContainerStatus, previous, hasOther bool) ([]string, error) {
+	lines, err := r.readLog(ctx, pod, status.Name, previous)
+	wouldFailToo := coverage.LevelOf(err) == coverage.Forbidden || errors.Is(err, context.DeadlineExceeded)
+	if !hasOther || wouldFailToo || logline.FindFailure(lines).IsError {
+		return lines, err
+	}
+
+	other, _ := r.readLog(ctx, pod, status.Name, !previous)
+	if logline.FindFailure(other).IsError || len(lines) == 0 && len(other) > 0 {
+		return other, nil
+	}
+
+	return lines, err
+}
+
+func (r *round) readLog(ctx context.Context, pod *corev1.Pod, container string, previous bool) (texts []string, err error) {
+	ctx, cancel := r.limit(ctx, logTimeout)
+	defer cancel()
+
+	lines, err := podlogs.Tail(ctx, r.Hub, pod.Namespace, pod.Name, container, previous, logLines)
+	if ctx.Err() != nil {
+		err = ctx.Err()
+	}
+
+	for _, line := range lines {
+		if !strings.HasPrefix(line.Text, "unable to retrieve container logs") { // the kubelet's own words
+			texts = append(texts, ansi.Strip(line.Text))
+		}
+	}
+
+	return texts, err
+}
+
+func (c sources) isLive() bool { return c.Hub.Offers().Has(watchers.Watch) }
+
+func (c sources) limit(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
+	if !c.isLive() { // a file gives the same answer on a slow machine
+		return context.WithCancel(ctx)
+	}
+
+	return context.WithTimeout(ctx, timeout)
+}
+
+// dependencies returns the objects that a fault has been traced to, the most likely first.
+func (x *examination) dependencies(f *Fault) (all []kinds.ObjectName) {
+	const most = 6
+
+	for _, name := range slices.Concat([]kinds.ObjectName{f.Culprit, x.Culprit}, x.Uses) {
+		if name.Name != "" && name != f.ObjectName() && len(all) < most && !slices.Contains(all, name) {
+			all = append(all, name)
+		}
+	}
+
+	return all
+}
+
+// findSuspect names the last change before a fault began, and the last one to the culprit if that is another.
+func (r *round) findSuspect(ctx context.Context, f *Fault, x *examination) string {
+	if f.Since.Sub(f.Created) < 5*time.Second { // it has never worked, or its start is unknown
+		return ""
+	}
+
+	failure := history.Failure{Since: f.Since, Resource: f.Of, Dependencies: x.dependencies(f)}
+	if failure.Object = r.Hub.Get(ctx, f.Of.GVR, f.Namespace, f.Name).Object; failure.Object == nil {
+		return ""
+	}
+	if f.PodRow != nil {
+		failure.Node = f.PodRow.Node
+	}
+	if f.Of.GVR == kinds.Deployments() {
+		failure.Events, _ = r.Hub.EventsAbout(ctx, f.Of.Kind, f.Namespace, f.Name, f.UID) // they date scaling and rollbacks
+	}
+
+	changes := history.Suspects(ctx, r.Hub, r.Source, failure)
+	named := slices.Clone(changes[:min(len(changes), 1)])
+
+	ofDependency := func(change *history.Change) bool {
+		return slices.Contains(failure.Dependencies, change.Object.ObjectName)
+	}
+	if i := slices.IndexFunc(changes, ofDependency); i > 0 {
+		named = append(named, changes[i])
+	}
+
+	return history.DescribeSuspects(named, f.ObjectName(), f.Since, len(named))
+}

@@ -1,0 +1,86 @@
+// Package engine runs the rules for what views have subscribed to, and stores their findings. A rule runs again when
+// something that it has read changes, or at its deadline.
+package engine
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"fathom/analysis/diagnosis/internal/rules"
+	"fathom/internal/run"
+	"fathom/watchers"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+)
+
+// KeptFor is how long the findings outlast their last subscription.
+const KeptFor = 10 * time.Minute
+
+// Engine is that of one hub, whatever its origin and its clock. It is safe for concurrent use.
+type Engine struct {
+	hub *watchers.Hub
+
+	mu     sync.Mutex
+	scopes map[string]*scope // by their selection of namespaces
+}
+
+// New returns an engine that reads nothing before a subscription runs.
+func New(h *watchers.Hub) *Engine { return &Engine{hub: h, scopes: map[string]*scope{}} }
+
+// Subscribe returns a subscription that does not run yet.
+func (e *Engine) Subscribe(d Demand) *Subscription { return &Subscription{engine: e, plan: newPlan(d)} }
+
+func (e *Engine) acquire(namespace string) *scope {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+
+	s := e.scopes[namespace]
+	if s == nil {
+		s = newScope(e.hub, namespace)
+		e.scopes[namespace] = s
+	} else if s.users == 0 {
+		s.stopExpiry()
+	}
+	s.users++
+
+	return s
+}
+
+func (e *Engine) release(s *scope) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+
+	if s.users--; s.users > 0 {
+		return
+	}
+
+	s.stopExpiry = s.group.Start("keeping findings", func(ctx context.Context) {
+		run.Sleep(ctx, KeptFor, nil)
+
+		e.mu.Lock()
+		defer e.mu.Unlock()
+
+		if ctx.Err() == nil {
+			delete(e.scopes, s.namespace)
+			s.group.Cancel()
+		}
+	})
+}
+
+// storedFault returns the fault that a running subscription has for this version of an object, or nil.
+func (e *Engine) storedFault(of kinds.Resource, row feed.Row) *rules.Fault {
+	e.mu.Lock()
+	scopes := slices.Collect(maps.Values(e.scopes))
+	e.mu.Unlock()
+
+	for _, s := range scopes {
+		if fault := s.storedFault(of, row); fault != nil {
+			return fault
+		}
+	}
+
+	return nil
+}

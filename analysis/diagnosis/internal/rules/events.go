@@ -1,0 +1,86 @@
+package rules
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+)
+
+// eventKey tells the events of one object apart. All are kept, because the latest often hides the cause.
+func eventKey(e *kinds.EventRow) string { return e.Reason + "/" + e.ID() }
+
+// LatestEvent returns nil if an object has none with a reason.
+func (j *Index) LatestEvent(id kinds.ObjectName, reason string) (latest *kinds.EventRow) {
+	for _, e := range j.events[id] {
+		if e.Reason == reason && (latest == nil || latestFirst(e, latest) < 0) {
+			latest = e
+		}
+	}
+
+	return latest
+}
+
+func latestFirst(a, b *kinds.EventRow) int {
+	return cmp.Or(b.Last.Compare(a.Last), cmp.Compare(a.Message, b.Message))
+}
+
+// NoteEvents has the moments at which the events about an object stop being current.
+func (j *Index) NoteEvents(id kinds.ObjectName, clock *Clock) {
+	for _, e := range j.events[id] {
+		clock.RerunAt(e.Last.Add(RepeatedWithin))
+	}
+}
+
+// ExplainsFaults is true for warnings, and for the Normal event by which the kubelet reports a kill after a probe.
+func ExplainsFaults(e *kinds.EventRow) bool {
+	return e.Type == "Warning" || e.Reason == "Killing" && strings.Contains(e.Message, " probe")
+}
+
+// EventsAbout returns the latest first.
+func (j *Index) EventsAbout(name kinds.ObjectName, row feed.Row) (events []*kinds.EventRow) {
+	for _, e := range j.events[name] {
+		if IsAbout(e, row) {
+			events = append(events, e)
+		}
+	}
+
+	slices.SortFunc(events, latestFirst)
+	return events
+}
+
+// IsAbout reports whether an event is about an object, and not about an earlier one of the same name.
+func IsAbout(e *kinds.EventRow, r feed.Row) bool {
+	if p, ok := r.(*kinds.PodRow); ok && p.Owner.Kind == "Node" {
+		return true // see [watchers.PodRow.EventUID]
+	}
+	return e.ObjectUID == "" || e.ObjectUID == r.ID()
+}
+
+const RepeatedWithin = 15 * time.Minute
+
+// IsCurrentWarning reports whether a controller keeps reporting a problem. A single event may be of a race that has passed.
+func IsCurrentWarning(e *kinds.EventRow, now time.Time) bool {
+	return e.Type == "Warning" && e.Count > 1 && now.Sub(e.Last) <= RepeatedWithin
+}
+
+// interpretedReasons are those that a rule reads. If that has not named the event, it is of a step that has since succeeded,
+// or it stops nothing.
+var interpretedReasons = []string{
+	"FailedScheduling", "FailedMount", "FailedAttachVolume", "FailedCreatePodSandBox", "NetworkNotReady", "FailedCreate",
+	"BackOff", "Failed", "Unhealthy", "ProbeWarning", "DNSConfigForming", "FailedToRetrieveImagePullSecret",
+}
+
+// CurrentWarning returns the event to quote where no rule has an answer, or nil. events are sorted, the latest first.
+func CurrentWarning(events []*kinds.EventRow, now time.Time) *kinds.EventRow {
+	for _, e := range events {
+		if IsCurrentWarning(e, now) && !slices.Contains(interpretedReasons, e.Reason) {
+			return e
+		}
+	}
+
+	return nil
+}

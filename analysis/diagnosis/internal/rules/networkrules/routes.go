@@ -1,0 +1,175 @@
+package networkrules
+
+import (
+	"cmp"
+	"context"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"fathom/analysis/diagnosis/internal/rules"
+	"fathom/analysis/network"
+	"fathom/analysis/status"
+	"fathom/internal/coverage"
+	"fathom/internal/finding"
+	"fathom/watchers"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+)
+
+// routeObject is an Ingress, or a custom resource with routes.
+type routeObject struct {
+	kinds.Meta
+	row     feed.Row // nil for a custom resource
+	changed time.Time
+}
+
+func routeObjectOf(o *unstructured.Unstructured, row feed.Row) routeObject {
+	return routeObject{Meta: kinds.MetaFrom(o), row: row, changed: status.LastChange(o)}
+}
+
+// serviceVerdicts returns the verdict on a Service, by its pods.
+type serviceVerdicts func(kinds.ObjectName) finding.Verdict
+
+// judgeRoutes adds what :routes knows about some objects. A problem that another object causes is their verdict, but
+// the row in the list of faults is that object's.
+func judgeRoutes(ctx context.Context, s *rules.Facts, k *rules.Scanned, of kinds.Resource, objects []routeObject, services serviceVerdicts) {
+	if len(objects) == 0 {
+		return
+	}
+
+	tracked, ledger := coverage.Track(ctx)
+	diagnoses := network.Diagnose(tracked, s.Hub, of, s.Namespace)
+
+	for _, gap := range ledger.Gaps() { // a tenant is not warned of IngressClasses or shared Gateways
+		if s.Namespace == "" || gap.Level != coverage.Forbidden || gap.Resource == kinds.EndpointSlices().GroupResource().String() {
+			coverage.Record(ctx, gap)
+		}
+	}
+
+	for _, o := range objects {
+		diagnosis := diagnoses[of.NameOf(&o.Meta)]
+		level := rules.PartialIf(diagnosis.Partial)
+
+		verdict := k.Verdicts[o.ID()].Verdict
+		if diagnosis.Doubt != "" {
+			verdict = finding.Verdict{Finding: finding.Finding{Why: diagnosis.Doubt}}
+		}
+
+		for _, problem := range diagnosis.Problems {
+			origin := finding.Verdict{Health: finding.Down}
+			if problem.Cause == network.NoEndpoint {
+				origin = services(problem.Origin)
+				problem.Why = strings.TrimSpace(problem.Why + " " + cmp.Or(origin.Meaning, origin.Why))
+			}
+
+			switch hasRow := problem.Origin.Name != "" && watchers.Selects(s.Namespace, problem.Origin.Namespace); {
+			case origin.Health.IsFault() && hasRow:
+				verdict = rules.Reason{Cause: problem.Cause, Why: problem.Why, Since: origin.Since}.Verdict(level)
+			case origin.Health.IsFault(), origin.Cause == noPods, origin.Equal(finding.Verdict{}): // the last has no selector
+				k.Suspects = add(k.Suspects, o.suspect(of, problem, level, s.Now))
+			case origin.Health == finding.Fine, verdict.Health.IsFault(), origin.Health == finding.Resting && diagnosis.Partial:
+			default: // its pods are starting, scaled to 0 or unread
+				verdict = origin
+				verdict.Why = problem.Why
+			}
+		}
+
+		k.Verdicts[o.ID()] = rules.Versioned{Verdict: verdict, Version: o.ResourceVersion}
+		if verdict.Health.IsFault() {
+			k.Victims = append(k.Victims, &rules.Suspect{Meta: o.Meta, Of: of})
+		}
+	}
+}
+
+func (o routeObject) suspect(of kinds.Resource, problem network.Problem, level finding.Severity, now time.Time) *rules.Suspect {
+	x := &rules.Suspect{Meta: o.Meta, Of: of, Row: o.row, Severity: level, ReadAt: now, Reason: rules.Reason{Cause: problem.Cause, Short: problem.Short, Why: problem.Why}}
+
+	// When the problem began is unknown, unless the object has just changed.
+	if now.Sub(o.changed) < problem.Grace {
+		x.Grace = problem.Grace
+		x.Reason.Since = o.changed
+		x.Meanwhile = finding.Is(finding.Progressing, "")
+		x.Meanwhile.Why = problem.Why
+	}
+
+	return x
+}
+
+// verdictsOn returns the verdicts that a scan has on its Services.
+func verdictsOn(k rules.Scanned, services []*kinds.ServiceRow, now time.Time) serviceVerdicts {
+	ids := map[kinds.ObjectName]string{}
+	for _, service := range services {
+		ids[rules.ServiceResource.NameOf(service)] = service.ID()
+	}
+
+	suspects := map[string]*rules.Suspect{}
+	for _, x := range k.Suspects {
+		if x.Of == rules.ServiceResource && suspects[x.ID()] == nil {
+			suspects[x.ID()] = x
+		}
+	}
+
+	return func(name kinds.ObjectName) finding.Verdict {
+		switch x := suspects[ids[name]]; {
+		case ids[name] == "":
+			return rules.Checking
+		case x == nil:
+			return k.Verdicts[ids[name]].Verdict
+		case now.Sub(x.Reason.Since) < x.Grace:
+			return x.Meanwhile
+		default:
+			return x.Reason.Verdict(x.Severity)
+		}
+	}
+}
+
+// checkALBActions judges the backends of an Ingress that are actions of the AWS Load Balancer Controller.
+func checkALBActions(in *kinds.IngressRow, exists func(service string) bool) *rules.Suspect {
+	var reasons []string
+	for _, name := range in.Undefined.Split() {
+		reasons = append(reasons, "Backend "+name+" sets its port name to use-annotation, but annotation alb.ingress.kubernetes.io/actions."+name+" is missing.")
+	}
+
+	for _, name := range in.Services.Split() {
+		if isBackend := strings.Contains(","+string(in.Backends), ","+name+":"); !isBackend && !exists(name) {
+			reasons = append(reasons, "A load balancer action forwards to Service "+name+", which does not exist.")
+		}
+	}
+
+	if reasons == nil {
+		return nil
+	}
+
+	reason := rules.Reason{Cause: "no service", Why: strings.Join(reasons, " ")}
+	return &rules.Suspect{Meta: in.Meta, Of: rules.IngressResource, Row: in, Severity: finding.Warning, Reason: reason}
+}
+
+// danglingAliases finds the ExternalName Services that name a Service of this cluster which does not exist.
+func danglingAliases(ctx context.Context, s *rules.Facts, services []*kinds.ServiceRow) (found []*rules.Suspect) {
+	ctx, record := s.BeyondSelection(ctx)
+	defer record()
+
+	absent := map[kinds.ObjectName]bool{}
+	for _, service := range services {
+		absent[rules.ServiceResource.NameOf(service)] = false
+	}
+
+	for _, alias := range services {
+		target, ok := network.AliasTarget(alias.External)
+		if !ok || alias.Type != "ExternalName" {
+			continue
+		}
+
+		if _, known := absent[target]; !known {
+			absent[target] = s.Hub.Get(ctx, kinds.Services(), target.Namespace, target.Name).Absent()
+		}
+		if absent[target] {
+			reason := rules.Reason{Cause: "no service", Why: network.DanglingAlias(rules.ServiceResource.NameOf(alias), target)}
+			found = append(found, &rules.Suspect{Meta: alias.Meta, Of: rules.ServiceResource, Row: alias, Severity: finding.Warning, Reason: reason})
+		}
+	}
+
+	return found
+}

@@ -1,0 +1,79 @@
+// Package storagerules judges PVCs.
+package storagerules
+
+import (
+	"context"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+
+	"fathom/analysis/diagnosis/internal/rules"
+	"fathom/analysis/diagnosis/internal/rules/statusrules"
+	"fathom/watchers"
+	"fathom/watchers/kinds"
+)
+
+// ClaimRule says why a PVC is not bound, and finds the volumes that are full or do not get to their pods.
+var ClaimRule = rules.Rule{
+	Judges: []string{rules.Claims.Resource},
+	Inputs: rules.Inputs{Watches: []schema.GroupVersionResource{kinds.Events()}},
+	Start: func(s *rules.Facts, of kinds.Resource) rules.Pass {
+		p := &claimPass{facts: s, of: of, bound: map[types.NamespacedName]boundClaim{}, unbound: map[string]*corev1.PersistentVolumeClaim{}}
+		p.mounts = s.Hub.Mounts().Version()
+
+		return rules.Pass{Take: p.take, Finish: p.finish}
+	},
+}
+
+type claimPass struct {
+	facts  *rules.Facts
+	of     kinds.Resource
+	mounts int
+
+	unbound     map[string]*corev1.PersistentVolumeClaim // by ID
+	bound       map[types.NamespacedName]boundClaim
+	withVolumes map[string]bool // namespaces
+	full        []*rules.Suspect
+}
+
+func (p *claimPass) take(o *unstructured.Unstructured) {
+	meta, now := kinds.MetaFrom(o), p.facts.Now
+
+	if watchers.TextAt(o.Object, "status", "phase") != "Bound" {
+		claim := &corev1.PersistentVolumeClaim{}
+		if runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, claim) == nil {
+			p.unbound[meta.ID()] = claim
+		}
+		return
+	}
+
+	if p.withVolumes == nil {
+		p.withVolumes = map[string]bool{}
+	}
+	p.withVolumes[meta.Namespace] = true
+
+	if !statusrules.OwnVerdict(o, p.of, now).Health.IsFault() {
+		p.bound[types.NamespacedName{Namespace: meta.Namespace, Name: meta.Name}] = boundClaim{meta, watchers.TextAt(o.Object, "spec", "volumeName")}
+	}
+	if x := fullSuspect(p.facts, o, p.of, now); x != nil {
+		p.full = append(p.full, x)
+	}
+}
+
+func (p *claimPass) finish(ctx context.Context, k *rules.Scanned) {
+	pending := pendingClaims{}
+	for _, x := range k.Suspects {
+		if claim := p.unbound[x.ID()]; claim != nil && x.Reason.NoVolume != "" {
+			pending[x] = claim
+		}
+	}
+	explainPending(ctx, p.facts, pending)
+
+	// The last suspect of a PVC gives its verdict.
+	k.Suspects = slices.Concat(k.Suspects, p.full, obstructed(ctx, p.facts, p.of, p.bound, p.facts.Now))
+	k.Bound, k.Mounts = p.withVolumes, p.mounts
+}

@@ -1,0 +1,200 @@
+package diagnosis
+
+import (
+	"cmp"
+	"path"
+	"regexp"
+	"slices"
+	"time"
+
+	"fathom/internal/finding"
+	"fathom/internal/logline"
+	"fathom/watchers/kinds"
+)
+
+// member is an entry while its incident is put together.
+type member struct {
+	*Entry
+	found *examination // never nil
+
+	cause   *member // whose fault leads to this one
+	leader  *member // with which it shares an error and a dependency, if it has no cause
+	beneath []*member
+}
+
+var unexamined = &examination{}
+
+func (m *member) above() *member { return cmp.Or(m.cause, m.leader) }
+
+func (m *member) isAbove(other *member) bool {
+	for ; other != nil; other = other.above() {
+		if other == m {
+			return true
+		}
+	}
+
+	return false
+}
+
+// link groups faults into incidents. examined returns nil for a fault that has not been examined.
+func link(all []*Fault, examined func(*Fault) *examination) []*member {
+	members := make([]*member, len(all))
+	byName := make(map[kinds.ObjectName]*member, len(all))
+
+	for i, fault := range all {
+		members[i] = &member{Entry: &Entry{Fault: fault}, found: cmp.Or(examined(fault), unexamined)}
+	}
+	slices.SortFunc(members, compareMembers) // so that the same faults always give the same incidents
+
+	for _, m := range members {
+		byName[m.ObjectName()] = m
+	}
+	for _, m := range members {
+		for _, name := range m.StandsFor {
+			byName[name] = cmp.Or(byName[name], m)
+		}
+	}
+
+	for _, m := range members {
+		m.findCause(byName)
+	}
+	groupByDependency(members)
+
+	for _, m := range members {
+		if m.describe(); m.above() != nil {
+			m.above().beneath = append(m.above().beneath, m)
+		}
+	}
+	for _, m := range members {
+		if m.above() == nil {
+			m.arrangeIncident()
+		}
+	}
+
+	return members
+}
+
+func compareMembers(a, b *member) int {
+	if a.Severity != b.Severity {
+		return cmp.Compare(b.Severity, a.Severity)
+	}
+	if a.Namespace != b.Namespace {
+		return cmp.Compare(a.Namespace, b.Namespace)
+	}
+
+	return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Of.Kind, b.Of.Kind))
+}
+
+// candidates are the objects whose fault, if they have one, may be the cause.
+func candidates(fault *Fault, found *examination) []kinds.ObjectName {
+	if fault.Culprit.Name == "" {
+		return found.Failing
+	}
+
+	return append([]kinds.ObjectName{fault.Culprit}, found.Failing...)
+}
+
+func (m *member) findCause(byName map[kinds.ObjectName]*member) {
+	for _, name := range candidates(m.Fault, m.found) {
+		other := byName[name]
+		if other == nil || other.IsLatent() || m.isAbove(other) { // two workloads can wait for each other
+			continue
+		}
+
+		if !m.found.NeedsOnset || other.Severity == finding.Critical && follows(m.Since, other.Since) {
+			m.cause = other
+			return
+		}
+	}
+
+	if m.found.NeedsOnset {
+		m.found = m.found.withoutFinding()
+	}
+}
+
+// follows reports whether a fault began with another one. A client may fail before the server's probe does, and takes a
+// few probes or retries to fail itself.
+func follows(victim, cause time.Time) bool {
+	const lead, lag = 30 * time.Second, 3 * time.Minute
+
+	delay := victim.Sub(cause)
+	return !victim.IsZero() && !cause.IsZero() && delay >= -lead && delay <= lag
+}
+
+// groupKey is an error and a dependency. Faults with the same key are one incident, even if the dependency looks healthy.
+type groupKey struct {
+	topic      string
+	dependency kinds.ObjectName
+}
+
+var (
+	numbers  = regexp.MustCompile(`\d+`)
+	wrappers = regexp.MustCompile(`^.*(?:Error|Exception|failed): (.* .*)$`)
+)
+
+// wordingOf returns an error without the numbers in it, and without what each program puts before it.
+func wordingOf(gist string) string {
+	return numbers.ReplaceAllString(wrappers.ReplaceAllString(gist, "$1"), "0")
+}
+
+func (m *member) groupKeys() (all []groupKey) {
+	add := func(topic string, dependencies ...kinds.ObjectName) {
+		for _, name := range dependencies {
+			if name.Name != "" {
+				all = append(all, groupKey{topic, name})
+			}
+		}
+	}
+
+	// Many different things can be wrong with these, but an object that is missing or in the way is one thing.
+	topic := ""
+	if slices.Contains([]string{"Node", "Registry", "Webhook"}, m.Culprit.Kind) {
+		topic = m.Cause
+	}
+	add(topic, m.Culprit)
+
+	if pod, ok := m.Row.(*kinds.PodRow); ok && pod.Workload.Kind != "Node" { // of an owner that is not watched, or was not read
+		add(m.Symptom()+m.found.wording, pod.Workload)
+	}
+
+	err := m.found.Error
+	switch {
+	case err.Class.IsConnection(), !err.IsError:
+		add("", m.found.Culprit)
+	case err.Class.IsRejection(), err.Class == logline.NoSpace:
+		add(string(err.Class), m.found.Culprit)
+	case err.Path != "": // the same file may be mounted at different paths
+		add(string(err.Class)+path.Base(err.Path), m.found.Culprit)
+	default:
+		add(cmp.Or(m.found.Short, m.found.wording), m.found.Culprit)
+	}
+
+	// Where the error was not traced to one dependency, it has to be the same in its wording too.
+	if err.IsError && !err.IsBug() {
+		add(m.found.wording+err.Address()+err.Path, m.found.Uses...)
+	}
+
+	return all
+}
+
+func groupByDependency(members []*member) {
+	leaders := map[groupKey]*member{}
+
+	for _, m := range members {
+		if m.cause != nil {
+			continue
+		}
+
+		groupKeys := m.groupKeys()
+		for _, b := range groupKeys {
+			if leader := leaders[b]; leader != nil && m.leader == nil {
+				leader.CausedBy = cmp.Or(leader.CausedBy, b.dependency)
+				m.leader, m.CausedBy = leader, b.dependency
+			}
+		}
+
+		for _, b := range groupKeys {
+			leaders[b] = cmp.Or(leaders[b], m.leader, m)
+		}
+	}
+}

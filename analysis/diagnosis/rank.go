@@ -1,0 +1,139 @@
+package diagnosis
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"fathom/analysis/network"
+	"fathom/internal/finding"
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+)
+
+// urgency orders incidents, the most urgent first.
+type urgency int64
+
+const (
+	trafficLost urgency = iota // it has served requests, and has stopped
+	down
+	runFailed // a Job or a single pod
+	degraded
+	minor
+)
+
+func urgencyOf(f *Fault) urgency {
+	// What fails this soon after its creation has never worked.
+	const settling = 2 * time.Minute
+
+	isService := func(name kinds.ObjectName) bool { return name.Kind == "Service" }
+	isRoute := network.HasRoutes(f.Of)
+	serves := isRoute || isService(f.ObjectName()) || slices.ContainsFunc(f.StandsFor, isService)
+	wasNeverServed := isRoute && (f.Cause == "not served" || f.Cause == "not accepted")
+	hasWorked := !wasNeverServed && (f.Since.IsZero() || f.Since.Sub(f.Created) > settling)
+
+	// One dead path of several only degrades its route, but all of that path's requests fail.
+	hasDeadPath := isRoute && slices.Contains([]string{"no service", "no backend", "wrong port", network.NoEndpoint}, f.Cause)
+	isDown := f.Severity == finding.Critical || hasDeadPath
+
+	switch {
+	case isDown && (serves && hasWorked || f.Of.GVR == kinds.Nodes()):
+		return trafficLost
+	case isDown && slices.Contains([]string{"Pod", "Job", "CronJob"}, f.Of.Kind):
+		return runFailed
+	case isDown:
+		return down
+	case f.Severity == finding.Warning:
+		return degraded
+	default:
+		return minor
+	}
+}
+
+// walk visits a member, and then those beneath it.
+func (m *member) walk(visit func(*member)) {
+	visit(m)
+	for _, victim := range m.beneath {
+		victim.walk(visit)
+	}
+}
+
+// arrangeIncident completes the entries of the incident that a member stands for.
+func (m *member) arrangeIncident() {
+	worst := minor
+	m.walk(func(part *member) {
+		worst = min(worst, urgencyOf(part.Fault))
+		part.countAffected()
+	})
+
+	// A sort key has one number, so these are its digits: the urgency, 16 bits of reach, and 34 of the start in seconds.
+	const mostReach, lastSecond = 1<<16 - 1, 1<<34 - 1
+
+	reach := int64(min(max(m.Affected, 1), mostReach))
+	order := feed.SortKey{Number: int64(worst)<<50 | (mostReach-reach)<<34 | (lastSecond - min(max(m.Since.Unix(), 0), lastSecond))}
+
+	name := m.Namespace + " " + m.Name + " " + m.Of.Kind
+	m.incident = &identity{fault: faultKey{m.ObjectName(), m.Culprit, m.Symptom()}}
+	if m.found != unexamined && !m.found.lacksLog {
+		m.incident.trace = traceKey{known: true, class: m.found.Error.Class, culprit: m.found.Culprit}
+	}
+
+	position := 0
+	m.walk(func(part *member) {
+		part.incident, part.Order = m.incident, order
+		part.Order.Text = name
+
+		if position++; part != m {
+			part.Order.Text = fmt.Sprintf("%s %06d", name, position)
+			part.nameCause()
+		}
+	})
+}
+
+func (m *member) countAffected() {
+	var workloads []kinds.ObjectName
+
+	m.Victims = -1
+	m.walk(func(part *member) {
+		m.Victims++
+		m.Worst = max(m.Worst, part.Severity)
+		workloads = append(workloads, part.Affects...)
+
+		switch part.Row.(type) {
+		case *kinds.WorkloadRow, *kinds.JobRow, *kinds.PodRow:
+			if part.Of != Operator { // its workload is among those that it affects
+				workloads = append(workloads, part.ObjectName())
+			}
+		}
+	})
+
+	slices.SortFunc(workloads, func(a, b kinds.ObjectName) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Kind, b.Kind))
+	})
+	m.Affected = len(slices.Compact(workloads))
+}
+
+func (m *member) nameCause() {
+	m.Depth = m.above().Depth + 1
+
+	if m.cause == nil {
+		m.Because = "Same incident as " + Describe(m.leader.ObjectName()) + ": both depend on " + Describe(m.CausedBy) + "."
+		return
+	}
+
+	root := m.cause
+	for root.cause != nil {
+		root = root.cause
+	}
+
+	m.CausedBy, m.Step = m.cause.ObjectName(), ""
+	m.Because = "Caused by " + Describe(m.CausedBy)
+	if m.found.NeedsOnset {
+		m.Because = "Probably caused by " + Describe(m.CausedBy) + ", which failed at the same time"
+	}
+	if root != m.cause {
+		m.Because += ", and that by " + Describe(root.ObjectName())
+	}
+	m.Because += " (" + root.Summary + ")."
+}

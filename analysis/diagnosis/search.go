@@ -1,0 +1,170 @@
+package diagnosis
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"k8s.io/utils/ptr"
+
+	"fathom/analysis/diagnosis/internal/engine"
+	"fathom/cluster"
+	"fathom/internal/run"
+	"fathom/watchers"
+	"fathom/watchers/scan"
+)
+
+// search keeps the incidents of one scope current, for all views that show them. As a [scan.Sweep], it adds the examination
+// of failing pods to its subscription, so that print waits for both.
+type search struct {
+	*Subscription
+	cluster  sources
+	examiner *examiner
+	asked    *scan.Asked
+
+	request    atomic.Pointer[Request] // nil unless a user has asked for the faults
+	runs       atomic.Int64            // counts the calls of Resume
+	examined   atomic.Int64            // the run in which all faults have had their turn
+	unreadLogs atomic.Int64
+
+	linking sync.Mutex
+	linked  linked
+
+	// These are guarded by the service.
+	views, requests int
+	stopExpiry      context.CancelFunc // while it is closed
+	closedAt        time.Time          // by its last view
+	turn            watchers.Turn      // at that time
+}
+
+// linked is incidents, with what they were made from.
+type linked struct {
+	members      []*member
+	faults       []*Fault
+	examinations int // see [examiner.version]
+}
+
+func (e *Service) startSearch(g *run.Group, scope Scope, request *Request) *search {
+	s := &search{cluster: e.sources, examiner: &e.examiner}
+	s.request.Store(request)
+
+	isNeeded := func(r cluster.Resource) bool { // Ingresses and their Secrets are judged with the Services
+		return scope.Only.Empty() || r.FullName() == scope.Only.String() || r.FullName() == "services"
+	}
+	s.Subscription = e.Subscribe(Demand{Namespace: scope.Namespace, Workloads: true, Faults: true, Kinds: isNeeded, Requested: s.requested})
+	s.asked = scan.Ask(g, e.Hub(), nil, scan.QuestionOf(s, s).IfCollected())
+
+	return s
+}
+
+func (s *search) requested() Request { return ptr.Deref(s.request.Load(), Request{}) }
+
+// members must not be modified.
+func (s *search) members() []*member {
+	s.linking.Lock()
+	defer s.linking.Unlock()
+
+	faults, examinations := s.Faults(), s.examiner.version()
+	if !slices.Equal(faults, s.linked.faults) || examinations != s.linked.examinations {
+		s.linked = linked{link(engine.WithLostNodes(faults), s.examiner.lookup), faults, examinations}
+	}
+
+	return s.linked.members
+}
+
+// Take implements [scan.Analyzer]. The engine follows the changes.
+func (s *search) Take(watchers.Inputs) {}
+
+// Each implements [scan.Analyzer].
+func (s *search) Each(_ watchers.Inputs, put func(*Entry)) {
+	var unread int64
+
+	for _, m := range s.members() {
+		put(m.Entry)
+
+		awaitsLog := m.found == unexamined && isExaminable(m.Fault) && hasLog(m.Fault)
+		if awaitsLog || m.found.lacksLog {
+			unread++
+		}
+	}
+
+	s.unreadLogs.Store(unread)
+}
+
+// Resume implements [scan.Sweep].
+func (s *search) Resume() { s.runs.Add(1) }
+
+// Progress implements [scan.Sweep].
+func (s *search) Progress() scan.Progress {
+	progress := s.Subscription.Progress()
+	if progress.Done && s.request.Load() != nil && s.examined.Load() != s.runs.Load() {
+		progress.Done, progress.Refining = false, "reading logs"
+	}
+
+	return progress
+}
+
+// Run implements [scan.Sweep].
+func (s *search) Run(ctx context.Context, changed func()) {
+	thisRun, wake := s.runs.Load(), make(chan struct{}, 1)
+
+	workers := s.cluster.Hub.Group()
+	defer workers.Stop()
+
+	// The examination begins with the first news, since the verdicts until then may be those of the last run.
+	startExamining := sync.OnceFunc(func() {
+		workers.Go("examining pods", func(context.Context) { s.keepExamining(ctx, thisRun, wake, changed) })
+	})
+
+	s.Subscription.Run(ctx, func() {
+		changed()
+		startExamining()
+
+		if s.examined.Load() != thisRun {
+			run.Wake(wake)
+		}
+	})
+}
+
+func (s *search) keepExamining(ctx context.Context, thisRun int64, wake <-chan struct{}, changed func()) {
+	const checkEvery = 2 * time.Second
+
+	for ; ctx.Err() == nil; run.Sleep(ctx, checkEvery, wake) {
+		hub := s.cluster.Hub
+		hasAllFaults := s.Subscription.Progress().Done
+		mayBeginEarly := s.HasCommonKinds() && hub.ListsAtOnce() > 1
+
+		if s.request.Load() == nil || !hasAllFaults && !mayBeginEarly {
+			continue
+		}
+
+		if !hub.Health().Down {
+			s.examineDue(ctx, hasAllFaults, changed)
+		}
+
+		if hasAllFaults && ctx.Err() == nil && s.examined.Swap(thisRun) != thisRun {
+			changed()
+		}
+	}
+}
+
+func (s *search) examineDue(ctx context.Context, hasAllFaults bool, changed func()) {
+	select {
+	case s.examiner.round <- struct{}{}:
+		defer func() { <-s.examiner.round }()
+	case <-ctx.Done():
+		return
+	}
+
+	budget := s.examiner.budget(s.cluster)
+	if budget <= 0 {
+		return
+	}
+
+	// Which pods the budget covers must not depend on the order in which kinds arrive.
+	if due := s.examiner.due(s.members()); hasAllFaults || len(due) <= budget {
+		s.examiner.examineAll(watchers.Unasked(ctx), s.cluster, due[:min(len(due), budget)], changed)
+	}
+}

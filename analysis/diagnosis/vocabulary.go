@@ -1,0 +1,63 @@
+package diagnosis
+
+import (
+	"slices"
+	"time"
+
+	"fathom/analysis/diagnosis/internal/engine"
+	"fathom/analysis/diagnosis/internal/rules"
+	"fathom/analysis/diagnosis/internal/rules/podrules"
+	"fathom/analysis/diagnosis/internal/rules/statusrules"
+	"fathom/analysis/diagnosis/internal/rules/storagerules"
+	"fathom/cluster"
+	"fathom/internal/finding"
+	"fathom/watchers"
+	"fathom/watchers/kinds"
+)
+
+// What views see of the engine and its rules.
+type (
+	Demand       = engine.Demand
+	Subscription = engine.Subscription
+	Request      = engine.Request
+	Object       = engine.Object
+	Fault        = rules.Fault
+	Kubelets     = storagerules.Kubelets
+)
+
+// The causes for which views have a word or a key of their own.
+const (
+	MissingPods      = rules.MissingPods
+	MissingReference = rules.MissingReference
+	NoNodeFits       = rules.NoNodeFits
+	NodeLost         = rules.NodeLost
+	StuckDeletion    = rules.StuckDeletion
+	Volume           = rules.Volume
+)
+
+// AlmostFull is from how many percent on a volume has a fault.
+const AlmostFull = storagerules.AlmostFull
+
+// The resources of faults that the API server does not know.
+var (
+	Operator = rules.Operator
+	Release  = rules.Release
+)
+
+// Judged reports whether the objects of a resource can have a verdict other than that their deletion hangs.
+func Judged(of kinds.Resource) bool { return engine.Judged(of) }
+
+// HasTemplate reports whether the pod templates of a resource are checked.
+func HasTemplate(r cluster.Resource) bool { return slices.Contains(rules.WithTemplates, r.FullName()) }
+
+// PodHealth returns the verdict on a pod without its cause. That follows from the row alone, so it is not stored.
+func PodHealth(p *kinds.PodRow, now time.Time) finding.Verdict { return podrules.PodHealth(p, now) }
+
+// OfNode returns the verdict on a node, which follows from its row alone.
+func OfNode(n *kinds.NodeRow, now time.Time) finding.Verdict { return podrules.OfNode(n, now) }
+
+// StatusesRemoved reports whether a hub, which may be nil, shows a dump that was saved without statuses.
+func StatusesRemoved(h *watchers.Hub) bool { return rules.StatusesRemoved(h) }
+
+// Blocked explains a namespace's condition on why it is not gone yet. have is who keeps it, as in "objects in it have".
+func Blocked(said, have string) string { return statusrules.Blocked(said, have) }

@@ -1,0 +1,182 @@
+package watchers
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math"
+	"slices"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/watch"
+	"k8s.io/client-go/kubernetes/scheme"
+
+	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
+)
+
+const (
+	unwatchedKept = time.Minute
+	unreachedKept = 5 * time.Second
+	// emptyKept is for custom resources without objects. A cluster may have hundreds, which are not worth their watches.
+	emptyKept = 4*time.Minute + 45*time.Second
+
+	mostCacheWatches = 150
+	// cacheSilence is longer than any watch lasts. Quiet kinds get no bookmarks, and reopening all would be most of the idle requests.
+	cacheSilence = 11 * time.Minute
+)
+
+// plan decides how an entry that was just loaded stays current. It needs the lock.
+func (c *cache) plan(e *cacheEntry) {
+	now := time.Now()
+	e.expires = now.Add(unwatchedKept)
+
+	isCustom := !scheme.Scheme.IsGroupRegistered(e.GVR.Group)
+	isAbsent := e.name != "" && apierrors.IsNotFound(e.err)
+
+	switch {
+	case apierrors.IsForbidden(e.err):
+		e.expires, e.isCovered = now.Add(refusalsKept), false
+	case Away(e.err):
+		e.expires, e.isCovered = now.Add(unreachedKept), false
+	case e.err != nil && !isAbsent, e.isTooLarge:
+		e.isCovered = false
+	case e.isCovered, e.name != "":
+	case isCustom && e.objects.bytes == 0:
+		e.expires = c.nextTurn(e.GVR.GroupResource(), now)
+	default:
+		e.isWatchable = e.head.ResourceVersion != "" && e.head.Continue == ""
+	}
+}
+
+// nextTurn spreads the lists of empty kinds over [emptyKept]. Multiples of the golden ratio are even for any number of kinds.
+func (c *cache) nextTurn(resource schema.GroupResource, now time.Time) time.Time {
+	const leastPause = 10 * time.Second
+
+	if c.turns[resource] == 0 {
+		c.turns[resource] = len(c.turns) + 1
+	}
+
+	_, fraction := math.Modf(float64(c.turns[resource]) * math.Phi)
+	turn := now.Truncate(emptyKept).Add(time.Duration(fraction * float64(emptyKept)))
+	for turn.Sub(now) < leastPause {
+		turn = turn.Add(emptyKept)
+	}
+
+	return turn
+}
+
+// tidy starts the watches that are wanted, and drops what has expired or is unused. The hub's janitor calls it.
+func (c *cache) tidy() {
+	var live []Key
+	for _, src := range c.hub.list() {
+		if state := src.status.State(); src.key.hasAllRows() && state.Phase == feed.Live && !state.Partial {
+			live = append(live, src.key)
+		}
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	watches := 0
+	var unwatched []*cacheEntry
+
+	for _, entries := range c.entries {
+		for _, e := range entries {
+			if e.isCovered {
+				hasRows := slices.ContainsFunc(live, func(k Key) bool { return k.GVR == e.GVR && covers(k.Namespace, e.Namespace) })
+				e.isCovered = hasRows || c.hasWatchFor(e.request)
+			}
+
+			if e.stopWatch != nil {
+				watches++
+			} else if e.isWatchable && e.isWanted() {
+				unwatched = append(unwatched, e)
+			}
+		}
+	}
+
+	for _, e := range unwatched {
+		if e.isWatchable = watches < mostCacheWatches; e.isWatchable {
+			e.stopWatch = c.hub.g.Start("cache of "+e.GVR.Resource, func(ctx context.Context) { c.follow(InBackground(ctx), e) })
+			watches++
+		}
+	}
+
+	now := time.Now()
+	for resource := range c.entries {
+		c.drop(resource, func(e *cacheEntry) bool { return e.isLoaded() && e.isOver(now, c.hub.opt.Grace) })
+	}
+}
+
+func (e *cacheEntry) isWanted() bool {
+	for reads := range e.readers {
+		if reads.watching {
+			return true
+		}
+	}
+
+	return false
+}
+
+func (e *cacheEntry) isOver(now time.Time, grace time.Duration) bool {
+	isKeptCurrent := e.stopWatch != nil || e.isCovered
+	isUnused := len(e.readers) == 0 && now.Sub(e.lastUsed) > grace
+
+	if isUnused && (isKeptCurrent || e.objects.bytes > 0) { // a refusal or an empty list costs nothing
+		return true
+	}
+	return !isKeptCurrent && now.After(e.expires)
+}
+
+// follow applies changes until a watch fails. The entry then expires as if it had never had one, which is at once unless
+// it is new. So a server that cannot watch is not listed more than once a minute.
+func (c *cache) follow(ctx context.Context, e *cacheEntry) {
+	version := e.head.ResourceVersion
+
+	for {
+		began, before := time.Now(), version
+		err := c.hub.api.watch(ctx, e.ListOptions, version, cacheSilence, func(event watch.EventType, item []byte) error {
+			meta, item, err := e.identify(item)
+			if err != nil {
+				return err
+			}
+
+			if version = cmp.Or(meta.ResourceVersion, version); event != watch.Bookmark {
+				err = c.apply(e, event, meta, item)
+				c.changed(e.GVR.GroupResource(), meta)
+			}
+			return err
+		})
+
+		if endedAtOnce := version == before && time.Since(began) < time.Second; err != nil || endedAtOnce || ctx.Err() != nil {
+			break
+		}
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	e.stopWatch, e.isWatchable = nil, false
+}
+
+var errTooLarge = errors.New("too many objects to keep")
+
+func (c *cache) apply(e *cacheEntry, event watch.EventType, meta *kinds.Meta, item []byte) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	if event == watch.Deleted {
+		e.objects.remove(meta)
+	} else {
+		e.objects.put(meta, item)
+	}
+	e.tellReaders()
+
+	if e.objects.bytes > largestEntry {
+		return errTooLarge
+	}
+	return nil
+}
