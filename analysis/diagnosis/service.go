@@ -45,7 +45,7 @@ func (e *Service) SubscribeRows(of kinds.Resource, namespace string) watchers.Ve
 	return e.Subscribe(Demand{Namespace: namespace, Resources: []kinds.Resource{of}}).ForRows()
 }
 
-// Inspect returns the verdict on one object, and its fault or nil. It may send requests, but opens no watch.
+// Inspect returns the verdict on one object, and its fault or nil. Unless that is stored, it sends requests, but opens no watch.
 func (e *Service) Inspect(ctx context.Context, o Object, now time.Time) (finding.Verdict, *Fault) {
 	return e.engine.Inspect(ctx, o, now)
 }

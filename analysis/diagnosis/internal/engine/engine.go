@@ -4,16 +4,11 @@ package engine
 
 import (
 	"context"
-	"maps"
-	"slices"
 	"sync"
 	"time"
 
-	"fathom/analysis/diagnosis/internal/rules"
 	"fathom/internal/run"
 	"fathom/watchers"
-	"fathom/watchers/feed"
-	"fathom/watchers/kinds"
 )
 
 // KeptFor is how long the findings outlast their last subscription.
@@ -68,19 +63,4 @@ func (e *Engine) release(s *scope) {
 			s.group.Cancel()
 		}
 	})
-}
-
-// storedFault returns the fault that a running subscription has for this version of an object, or nil.
-func (e *Engine) storedFault(of kinds.Resource, row feed.Row) *rules.Fault {
-	e.mu.Lock()
-	scopes := slices.Collect(maps.Values(e.scopes))
-	e.mu.Unlock()
-
-	for _, s := range scopes {
-		if fault := s.storedFault(of, row); fault != nil {
-			return fault
-		}
-	}
-
-	return nil
 }

@@ -39,6 +39,7 @@ type scope struct {
 	results      map[string]scan.Result[rules.Scanned]
 	version      int       // of results
 	rested       time.Time // when rows may be judged again
+	isStale      bool      // its clock has stopped
 
 	usageMu sync.Mutex
 	usage   int // see [scope.followUsage]
@@ -181,7 +182,10 @@ func (s *scope) take(in watchers.Inputs) {
 		return
 	}
 
-	news := s.refresh(s.clockOf(in))
+	now := s.clockOf(in)
+	s.isStale = now.Before(in.Present())
+
+	news := s.refresh(now)
 	for i, sub := range subscribed {
 		sub.take(s, progress[i], news)
 	}
@@ -249,27 +253,4 @@ func (s *scope) clockOf(in watchers.Inputs) time.Time {
 	}
 
 	return now
-}
-
-func (s *scope) storedFault(of kinds.Resource, row feed.Row) *rules.Fault {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
-	meta := kinds.MetaOf(row)
-	if own := s.judge.Owners[rules.OwnerID(row)]; own != nil && kinds.MetaOf(own).SameVersion(meta) {
-		row = own
-	}
-
-	for _, sub := range s.subscribed() {
-		hasAllInputs := sub.plan.Faults && sub.plan.scansKind(cluster.Resource{Name: operatorsScan}) || slices.Contains(sub.plan.Resources, of)
-		if !hasAllInputs || !sub.Progress().Done || s.judge.IgnoresEvents || !watchers.Selects(s.namespace, meta.Namespace) {
-			continue
-		}
-
-		if fault := sub.current.Load().verdicts.faultOf(of, row); fault != nil && fault.ResourceVersion == meta.ResourceVersion {
-			return fault
-		}
-	}
-
-	return nil
 }

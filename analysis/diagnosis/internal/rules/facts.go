@@ -13,6 +13,7 @@ import (
 
 	"fathom/analysis/certs"
 	"fathom/analysis/needs"
+	"fathom/analysis/network"
 	"fathom/analysis/refs"
 	"fathom/cluster"
 	"fathom/internal/coverage"
@@ -44,12 +45,13 @@ func NewFacts(h *watchers.Hub, namespace string) *Facts {
 type Scanned struct {
 	At          time.Time // of the clock
 	Suspects    []*Suspect
-	Victims     []*Suspect           // only name the objects whose verdict in others is another object's fault
-	Verdicts    map[string]Versioned // by ID
-	Routers     []*refs.Object       // what leads to services
-	Gap         coverage.Gap         // why some objects have no verdict
-	LacksStatus bool                 // none of its objects has a status, so nothing can be said about them
-	Bound       map[string]bool      // the namespaces of the objects, if they are claims with a volume
+	Victims     []*Suspect                          // only name the objects whose verdict in others is another object's fault
+	Verdicts    map[string]Versioned                // by ID
+	Problems    map[network.Problem]finding.Verdict // what each means for the routes that have it
+	Routers     []*refs.Object                      // what leads to services
+	Gap         coverage.Gap                        // why some objects have no verdict
+	LacksStatus bool                                // none of its objects has a status, so nothing can be said about them
+	Bound       map[string]bool                     // the namespaces of the objects, if they are claims with a volume
 
 	Mounts int // the version of the volume usage by which claims were judged
 
@@ -84,6 +86,7 @@ func (k *Scanned) AddUnlessSuspected(more []*Suspect) {
 type Versioned struct {
 	finding.Verdict
 	Version string
+	Hint    string // on an object that is fine. Only its preview has it, since a list would show it as a problem.
 }
 
 // List reads a kind. If all kinds are read, it falls back on single namespaces only if they are few.

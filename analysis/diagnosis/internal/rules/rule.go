@@ -24,6 +24,8 @@ type Rule struct {
 	ScannedWith string
 	// OnRow judges one watched row, and returns nil for the rows of other kinds. It may be nil.
 	OnRow func(*Index, feed.Row, *Clock) *Fault
+	// ReadFor lists what decides about one object, in place of its Watches. It may be nil.
+	ReadFor func(context.Context, *One)
 	// Start begins a pass over the objects of a kind. It may be nil.
 	Start func(s *Facts, of kinds.Resource) Pass
 

@@ -73,6 +73,7 @@ func startServices(s *rules.Facts, _ kinds.Resource) rules.Pass {
 		found := judgeWithIngresses(ctx, s, services, k.Read)
 		written.dateMismatches(found.Suspects)
 		k.Suspects, k.Victims, k.Verdicts, k.Gap = found.Suspects, found.Victims, found.Verdicts, found.Gap
+		k.Problems = found.Problems
 	}}
 }
 
@@ -104,8 +105,8 @@ func judgeWithIngresses(ctx context.Context, s *rules.Facts, services []*kinds.S
 	k.Gap = cmp.Or(rules.GapOf(serviceRead), rules.GapOf(ingressRead))
 
 	for id, other := range k.Verdicts {
-		if other.Health == finding.Fine && !s.ForOne { // hints are for the preview; a list would show them as problems
-			other.Why = ""
+		if other.Health == finding.Fine {
+			other.Hint, other.Why = other.Why, ""
 			k.Verdicts[id] = other
 		}
 	}

@@ -14,15 +14,20 @@ import (
 )
 
 // JobRule judges a Job by its pods, and by the later runs of its CronJob.
-var JobRule = rules.Rule{Judges: []string{"jobs.batch"}, Inputs: WorkloadInputs, OnRow: rules.ForRows(func(j *rules.Index, job *kinds.JobRow, clock *rules.Clock) *rules.Fault {
-	id := rules.JobResource.NameOf(job)
-	notePodsOf(j, id, clock)
+var JobRule = rules.Rule{
+	Judges:  []string{"jobs.batch"},
+	Inputs:  WorkloadInputs,
+	ReadFor: readForJob,
+	OnRow: rules.ForRows(func(j *rules.Index, job *kinds.JobRow, clock *rules.Clock) *rules.Fault {
+		id := rules.JobResource.NameOf(job)
+		notePodsOf(j, id, clock)
 
-	return jobFault(j, id, job, clock.Now)
-})}
+		return jobFault(j, id, job, clock.Now)
+	}),
+}
 
 // CronJobRule declares what the verdicts on a CronJob's Jobs need; see [CronJobFault].
-var CronJobRule = rules.Rule{Judges: []string{"cronjobs.batch"}, Inputs: rules.Inputs{
+var CronJobRule = rules.Rule{Judges: []string{"cronjobs.batch"}, ReadFor: readForCronJob, Inputs: rules.Inputs{
 	Watches:   append(slices.Clone(WorkloadInputs.Watches), kinds.Jobs()),
 	Scans:     WorkloadInputs.Scans,
 	DecidedBy: WorkloadInputs.DecidedBy,

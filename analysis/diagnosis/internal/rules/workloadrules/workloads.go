@@ -26,8 +26,9 @@ var WorkloadInputs = rules.Inputs{
 
 // WorkloadRule judges a workload by its pods.
 var WorkloadRule = rules.Rule{
-	Judges: []string{"deployments.apps", "statefulsets.apps", "daemonsets.apps", "replicasets.apps"},
-	Inputs: WorkloadInputs,
+	Judges:  []string{"deployments.apps", "statefulsets.apps", "daemonsets.apps", "replicasets.apps"},
+	Inputs:  WorkloadInputs,
+	ReadFor: readForWorkload,
 	OnRow: rules.ForRows(func(j *rules.Index, w *kinds.WorkloadRow, clock *rules.Clock) *rules.Fault {
 		clock.RerunAt(w.Changed.Add(rules.Patience))
 		notePodsOf(j, w.ObjectName(), clock)
