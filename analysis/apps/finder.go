@@ -26,12 +26,7 @@ func Open(g *run.Group, service *diagnosis.Service, namespace string) *scan.Aske
 	return scan.Ask(g, service.Hub(), nil, scan.QuestionOf(f, f.verdicts))
 }
 
-func mayBreakApps(r cluster.Resource) bool {
-	return diagnosis.HasTemplate(r) || refs.LeadsToServices(r.Group, r.Kind) || slices.Contains(around, r.FullName())
-}
-
-// around are the kinds whose faults can keep an application from working although its pods are ready, or explain why they are not.
-var around = []string{"services", "horizontalpodautoscalers.autoscaling", "persistentvolumeclaims"}
+func leadsToServices(r cluster.Resource) bool { return refs.LeadsToServices(r.Group, r.Kind) }
 
 // tally sums up the pods of a part, ReplicaSet or Job, so that a change of a pod costs the same however many there are.
 type tally struct {
@@ -106,7 +101,9 @@ type finder struct {
 }
 
 func newFinder(service *diagnosis.Service, namespace string) *finder {
-	f := &finder{namespace: namespace, verdicts: service.Subscribe(diagnosis.Demand{Namespace: namespace, Workloads: true, Kinds: mayBreakApps})}
+	demand := diagnosis.Demand{Namespace: namespace, Workloads: true, Affecting: true, Kinds: leadsToServices}
+
+	f := &finder{namespace: namespace, verdicts: service.Subscribe(demand)}
 	f.keys = f.verdicts.Keys() // which include the nodes
 	for _, gvr := range []schema.GroupVersionResource{kinds.Services(), kinds.Ingresses(), kinds.CronJobs()} {
 		f.keys = append(f.keys, watchers.Key{GVR: gvr, Namespace: namespace})
@@ -219,7 +216,7 @@ func (f *finder) verdict(a *App) (v finding.Verdict) {
 			v = own
 		}
 	}
-	return f.verdicts.Confirm(v, a.Namespace, around)
+	return f.verdicts.Confirm(v, a.Namespace)
 }
 
 // take adds a row, or removes it if n is -1.

@@ -1,7 +1,6 @@
 package diagnosis
 
 import (
-	"slices"
 	"time"
 
 	"fathom/analysis/diagnosis/internal/engine"
@@ -9,7 +8,6 @@ import (
 	"fathom/analysis/diagnosis/internal/rules/podrules"
 	"fathom/analysis/diagnosis/internal/rules/statusrules"
 	"fathom/analysis/diagnosis/internal/rules/storagerules"
-	"fathom/cluster"
 	"fathom/internal/finding"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
@@ -47,11 +45,11 @@ var (
 // Judged reports whether the objects of a resource can have a verdict other than that their deletion hangs.
 func Judged(of kinds.Resource) bool { return engine.Judged(of) }
 
-// HasTemplate reports whether the pod templates of a resource are checked.
-func HasTemplate(r cluster.Resource) bool { return slices.Contains(rules.WithTemplates, r.FullName()) }
-
 // PodHealth returns the verdict on a pod without its cause. That follows from the row alone, so it is not stored.
 func PodHealth(p *kinds.PodRow, now time.Time) finding.Verdict { return podrules.PodHealth(p, now) }
+
+// OfPod is [PodHealth] with the reason that the row alone gives. Events, nodes and PVCs may tell more.
+func OfPod(p *kinds.PodRow, now time.Time) finding.Verdict { return podrules.OfPod(p, now) }
 
 // OfNode returns the verdict on a node, which follows from its row alone.
 func OfNode(n *kinds.NodeRow, now time.Time) finding.Verdict { return podrules.OfNode(n, now) }

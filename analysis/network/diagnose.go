@@ -22,6 +22,7 @@ import (
 type Diagnosis struct {
 	Problems []Problem
 	Partial  bool   // some of its requests are served
+	Works    bool   // one of its routes has passed all checks
 	Doubt    string // why it may have a problem that is not listed
 }
 
@@ -42,6 +43,7 @@ func Diagnose(ctx context.Context, r watchers.Reader, of kinds.Resource, selecti
 	for _, route := range routes {
 		own := found[route.Object]
 		own.Partial = own.Partial || route.Health != finding.Down
+		own.Works = own.Works || route.Health == finding.Fine
 		own.Doubt = cmp.Or(own.Doubt, route.unsure)
 		found[route.Object] = own
 

@@ -28,6 +28,9 @@ const (
 	provisioning = 15 * time.Minute // until a cloud has created a load balancer
 )
 
+// Problems returns what is wrong with the route, the most important first. The diagnosis decides whether that is a fault.
+func (r *Route) Problems() []Problem { return r.problems }
+
 // fail records a problem. The first one is the route's verdict.
 func (r *Route) fail(severity finding.Severity, p Problem) {
 	p.object = r.Object

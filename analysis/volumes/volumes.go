@@ -213,8 +213,9 @@ func (s *storage) follow(c *claim, verdict finding.Verdict, pods []*attach.Pod) 
 		r.Cause = "unused"
 	}
 	for _, p := range pods {
-		if s.Lost(p.Node) && r.Health == finding.Fine {
-			r.Verdict = finding.Verdict{Finding: finding.Finding{Cause: diagnosis.NodeLost, Why: "Pod " + p.Name + " mounts the PVC on node " + p.Node + ", which has stopped posting status."}}
+		if s.Lost(p.Node) && r.Health == finding.Fine { // a remark: the fault is the node's
+			r.Cause, r.Why = diagnosis.NodeLost, "Pod "+p.Name+" mounts the PVC on node "+p.Node+", which has stopped posting status."
+			return r
 		}
 	}
 

@@ -51,9 +51,9 @@ func TestClaims(t *testing.T) {
 		"down no volume The PVC is not bound yet. Provisioner ebs.csi.aws.com reports no": {late, unbound("volume.kubernetes.io/selected-node: a, volume.kubernetes.io/storage-provisioner: ebs.csi.aws.com")},
 		"progressing no driver": {pod("db", "c", waits), `{apiVersion: v1, kind: Node, metadata: {name: c, creationTimestamp: "` + time.Now().Add(time.Hour).Format(time.RFC3339) + `"}}`},
 
-		"fine  ":                    {pod("db", "a", "phase: Running"), attached("pv", "a", "attached: true")},
-		"unknown node lost Pod old": {pod("old", "b", "phase: Running"), `{apiVersion: v1, kind: Node, metadata: {name: b}, status: {conditions: [{type: Ready, status: Unknown}]}}`},
-		"fine ":                     {pod("db", "c", waits+`, containerStatuses: [{name: db, state: {waiting: {reason: ImagePullBackOff}}}]`)},
+		"fine  ":                 {pod("db", "a", "phase: Running"), attached("pv", "a", "attached: true")},
+		"fine node lost Pod old": {pod("old", "b", "phase: Running"), `{apiVersion: v1, kind: Node, metadata: {name: b}, status: {conditions: [{type: Ready, status: Unknown}]}}`},
+		"fine ":                  {pod("db", "c", waits+`, containerStatuses: [{name: db, state: {waiting: {reason: ImagePullBackOff}}}]`)},
 		"down not attached CSI driver ebs has not": {pod("db", "a", waits), attached("pv", "a", "attached: false")},
 		"down no scheduler Pod db sets":            {late, unbound(""), pod("db", "a", waits)},
 		"fine unused ":                             nil,

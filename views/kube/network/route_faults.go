@@ -4,6 +4,8 @@ import (
 	"context"
 	"maps"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+
 	"fathom/analysis/diagnosis"
 	"fathom/analysis/network"
 	"fathom/cluster"
@@ -31,7 +33,7 @@ func withFaults(question scan.Question, service *diagnosis.Service, namespace st
 		}
 
 		answer := routes(ctx, lists)
-		showFaults(answer.Rows, faults)
+		showVerdicts(answer.Rows, verdicts.RouteProblems(), faults)
 
 		return answer
 	}
@@ -39,20 +41,48 @@ func withFaults(question scan.Question, service *diagnosis.Service, namespace st
 	return question
 }
 
-// showFaults gives the routes of an object its fault, unless one of them has one: then that is where the fault is, and the
-// others work. STATE stays the word for the route's backends.
-func showFaults(rows []feed.Row, faults map[kinds.ObjectName]finding.Verdict) {
+// showVerdicts gives each route the diagnosis' verdict on its problems. A fault of an object that is in none of its routes, such
+// as a missing TLS Secret, is that of all. STATE stays the word for the route's backends.
+func showVerdicts(rows []feed.Row, problems map[network.Problem]finding.Verdict, faults map[kinds.ObjectName]finding.Verdict) {
+	located := sets.New[kinds.ObjectName]()
+
 	for _, row := range rows {
-		if route := row.(*network.Route); route.Health.IsFault() {
-			delete(faults, route.Object)
+		route := row.(*network.Route)
+
+		// The diagnosis of a namespace does not see a rival in another one. Such a problem is shown as it was found.
+		if verdict, isJudged := worstOf(route.Problems(), problems); isJudged {
+			show(route, verdict)
+		}
+
+		if route.Health.IsFault() {
+			located.Insert(route.Object)
 		}
 	}
 
 	for _, row := range rows {
 		route := row.(*network.Route)
-		if fault, found := faults[route.Object]; found {
-			fault.Cause = route.Cause
-			route.Verdict = fault
+		if fault, hasFault := faults[route.Object]; hasFault && !located.Has(route.Object) {
+			show(route, fault)
 		}
 	}
+}
+
+func worstOf(problems []network.Problem, verdicts map[network.Problem]finding.Verdict) (worst finding.Verdict, isJudged bool) {
+	for _, problem := range problems {
+		if verdict, found := verdicts[problem]; found && (!isJudged || verdict.Health > worst.Health) {
+			worst, isJudged = verdict, true
+		}
+	}
+
+	return worst, isJudged
+}
+
+func show(route *network.Route, verdict finding.Verdict) {
+	// An object is only degraded while it has a route that works.
+	if verdict.Health.IsFault() && route.Health == finding.Down {
+		verdict.Health, verdict.Severity = route.Health, route.Severity
+	}
+
+	verdict.Cause = route.Cause
+	route.Verdict = verdict
 }

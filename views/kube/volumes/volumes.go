@@ -101,10 +101,10 @@ func newVolumes(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		Columns: []list.Column{
 			kube.NamespaceColumn(), list.NameColumn(),
 			list.Styled("STATE", "state", func(c C) (string, theme.Style) {
-				if c.Health == finding.Fine {
-					return cmp.Or(c.Cause, "in use"), theme.Good
-				} else if c.Cause == diagnosis.NodeLost {
+				if c.Cause == diagnosis.NodeLost {
 					return c.Cause, theme.Warn
+				} else if c.Health == finding.Fine {
+					return cmp.Or(c.Cause, "in use"), theme.Good
 				} else if c.Health.IsFault() && c.Cause != diagnosis.Volume { // that cause would say nothing here
 					return c.Cause, views.VerdictStyle(c.Verdict)
 				}

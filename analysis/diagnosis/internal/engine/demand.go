@@ -25,6 +25,8 @@ type Demand struct {
 	Kinds func(cluster.Resource) bool
 	// Workloads are all that make pods, with their pods, nodes and namespaces.
 	Workloads bool
+	// Affecting adds the templates of workloads, and the objects whose faults affect them.
+	Affecting bool
 	// Events add what controllers report, which a plain list of custom resources does without.
 	Events bool
 	// Faults also asks for those that are no verdict on an object, such as an idle operator or a failed Helm release.
@@ -57,6 +59,9 @@ func newPlan(d Demand) *plan {
 	}
 	if d.Workloads && d.Namespace == "" {
 		p.Watches = append(p.Watches, kinds.Namespaces())
+	}
+	if d.Affecting {
+		p.Scans = slices.Concat(p.Scans, rules.WithTemplates, rules.AffectWorkloads, rules.MayAffectWorkloads)
 	}
 	if d.Events {
 		p.Watches = append(p.Watches, kinds.Events())
@@ -100,6 +105,9 @@ func (p *plan) scansKind(r cluster.Resource) bool {
 // gapsOf returns what the verdicts lack. A view of all workloads has their watches itself, and reports those.
 func (p *plan) gapsOf(in watchers.Inputs, ofScans []coverage.Gap) []coverage.Gap {
 	if p.Workloads {
+		for i, gap := range ofScans {
+			ofScans[i].Optional = gap.Optional || p.Affecting && slices.Contains(rules.MayAffectWorkloads, gap.Resource)
+		}
 		return ofScans
 	}
 

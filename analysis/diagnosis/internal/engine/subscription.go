@@ -12,6 +12,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"fathom/analysis/diagnosis/internal/rules"
+	"fathom/analysis/network"
 	"fathom/analysis/refs"
 	"fathom/internal/finding"
 	"fathom/watchers"
@@ -170,6 +171,18 @@ func (s *Subscription) FaultsIn(resource schema.GroupResource) map[kinds.ObjectN
 	return all
 }
 
+// RouteProblems returns what each problem of a route means: nothing yet while a release is applied, for example.
+func (s *Subscription) RouteProblems() map[network.Problem]finding.Verdict {
+	all := map[network.Problem]finding.Verdict{}
+	s.read(func(o *outcome) {
+		for _, r := range o.verdicts.scanned {
+			maps.Copy(all, r.Found.Problems)
+		}
+	})
+
+	return all
+}
+
 // ForOwner is [Verdicts.ForOwner].
 func (s *Subscription) ForOwner(verdict finding.Verdict, owner kinds.ObjectName) finding.Verdict {
 	s.read(func(o *outcome) { verdict = o.verdicts.ForOwner(verdict, owner) })
@@ -177,8 +190,8 @@ func (s *Subscription) ForOwner(verdict finding.Verdict, owner kinds.ObjectName)
 }
 
 // Confirm is [Verdicts.Confirm].
-func (s *Subscription) Confirm(verdict finding.Verdict, namespace string, scanned []string) finding.Verdict {
-	s.read(func(o *outcome) { verdict = o.verdicts.Confirm(verdict, namespace, scanned) })
+func (s *Subscription) Confirm(verdict finding.Verdict, namespace string) finding.Verdict {
+	s.read(func(o *outcome) { verdict = o.verdicts.Confirm(verdict, namespace) })
 	return verdict
 }
 

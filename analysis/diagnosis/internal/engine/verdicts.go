@@ -260,9 +260,9 @@ func (v *Verdicts) ofScanned(of kinds.Resource, m *kinds.Meta) finding.Verdict {
 	return was.Verdict
 }
 
-// Confirm withdraws the pass of a group of workloads, unless all workloads and the scanned resources could be read.
+// Confirm withdraws the pass of a group of workloads, unless all workloads and the resources that affect them could be read.
 // A kind that a dump just omits does not count: kubectl get all shows no kind without objects, and the view names the gap.
-func (v *Verdicts) Confirm(verdict finding.Verdict, namespace string, scanned []string) finding.Verdict {
+func (v *Verdicts) Confirm(verdict finding.Verdict, namespace string) finding.Verdict {
 	for _, resource := range rules.Workloads {
 		if gap := v.judge.Missing(namespace, resource); !gap.IsOmission() {
 			verdict = rules.UnlessMissing(verdict, gap)
@@ -270,7 +270,7 @@ func (v *Verdicts) Confirm(verdict finding.Verdict, namespace string, scanned []
 	}
 
 	isTenant := v.judge.PodNamespaces != nil // whose lists of all namespaces are always forbidden
-	for _, resource := range scanned {
+	for _, resource := range rules.AffectWorkloads {
 		gap := v.scanGaps[resource].In(namespace)
 		if expected := gap.IsOmission() || isTenant && gap.Level == coverage.Forbidden; !expected {
 			verdict = rules.UnlessMissing(verdict, gap)

@@ -58,13 +58,15 @@ func (n *networkRules) take(o *unstructured.Unstructured) {
 
 // addTo completes the scan. An object whose own status reports a fault keeps that.
 func (n *networkRules) addTo(ctx context.Context, k *rules.Scanned) {
-	reported := map[string]bool{}
+	reported := map[string]*rules.Suspect{}
 	for _, x := range k.Suspects {
-		reported[x.ID()] = true
+		reported[x.ID()] = x
+	}
+	for i, o := range n.routes {
+		n.routes[i].reported = reported[o.ID()]
 	}
 
-	routes := slices.DeleteFunc(n.routes, func(o routeObject) bool { return reported[o.ID()] })
-	judgeRoutes(ctx, n.facts, k, n.of, routes, readServiceVerdicts(ctx, n.facts))
+	judgeRoutes(ctx, n.facts, k, n.of, n.routes, readServiceVerdicts(ctx, n.facts))
 
 	if len(n.secrets) > 0 && !n.facts.Certificates.IsUnused() {
 		_, _ = absentSecrets(ctx, n.facts, n.secrets) // for their versions; the controller reports a missing one

@@ -23,6 +23,8 @@ type routeObject struct {
 	kinds.Meta
 	row     feed.Row // nil for a custom resource
 	changed time.Time
+
+	reported *rules.Suspect // by its own status; may be nil
 }
 
 func routeObjectOf(o *unstructured.Unstructured, row feed.Row) routeObject {
@@ -48,32 +50,55 @@ func judgeRoutes(ctx context.Context, s *rules.Facts, k *rules.Scanned, of kinds
 		}
 	}
 
+	k.Problems = map[network.Problem]finding.Verdict{}
+
 	for _, o := range objects {
 		diagnosis := diagnoses[of.NameOf(&o.Meta)]
 		level := rules.PartialIf(diagnosis.Partial)
 
 		verdict := k.Verdicts[o.ID()].Verdict
+		if saysNothing := verdict.Equal(finding.Verdict{}); saysNothing && diagnosis.Works { // a Mapping has no status
+			verdict = finding.Is(finding.Fine, "")
+		}
 		if diagnosis.Doubt != "" {
 			verdict = finding.Verdict{Finding: finding.Finding{Why: diagnosis.Doubt}}
 		}
 
-		for _, problem := range diagnosis.Problems {
-			origin := finding.Verdict{Health: finding.Down}
+		var suspects []*rules.Suspect
+		for _, found := range diagnosis.Problems {
+			problem, origin := found, finding.Verdict{Health: finding.Down}
 			if problem.Cause == network.NoEndpoint {
 				origin = services(problem.Origin)
 				problem.Why = strings.TrimSpace(problem.Why + " " + cmp.Or(origin.Meaning, origin.Why))
 			}
 
+			own := origin
+			own.Why = problem.Why
+
 			switch hasRow := problem.Origin.Name != "" && watchers.Selects(s.Namespace, problem.Origin.Namespace); {
 			case origin.Health.IsFault() && hasRow:
-				verdict = rules.Reason{Cause: problem.Cause, Why: problem.Why, Since: origin.Since}.Verdict(level)
+				own = rules.Reason{Cause: problem.Cause, Why: problem.Why, Since: origin.Since}.Verdict(level)
+				verdict = own
 			case origin.Health.IsFault(), origin.Cause == noPods, origin.Equal(finding.Verdict{}): // the last has no selector
-				k.Suspects = add(k.Suspects, o.suspect(of, problem, level, s.Now))
-			case origin.Health == finding.Fine, verdict.Health.IsFault(), origin.Health == finding.Resting && diagnosis.Partial:
+				x := o.suspect(of, problem, level, s.Now)
+				own = verdictAt(x, s.Now)
+				suspects = append(suspects, x)
+			case origin.Health == finding.Fine: // its pods are ready, and its EndpointSlices have yet to follow
+				own = finding.Is(finding.Progressing, "")
+				own.Why = found.Why
+			case verdict.Health.IsFault(), origin.Health == finding.Resting && diagnosis.Partial:
 			default: // its pods are starting, scaled to 0 or unread
-				verdict = origin
-				verdict.Why = problem.Why
+				verdict = own
 			}
+
+			k.Problems[found] = o.withStatus(own, s.Now)
+		}
+
+		if o.reported != nil {
+			continue
+		}
+		for _, x := range suspects {
+			k.Suspects = add(k.Suspects, x)
 		}
 
 		k.Verdicts[o.ID()] = rules.Versioned{Verdict: verdict, Version: o.ResourceVersion}
@@ -81,6 +106,18 @@ func judgeRoutes(ctx context.Context, s *rules.Facts, k *rules.Scanned, of kinds
 			k.Victims = append(k.Victims, &rules.Suspect{Meta: o.Meta, Of: of})
 		}
 	}
+}
+
+// withStatus adds the object's own reason to that of a route. The status does not say which route it is about.
+func (o routeObject) withStatus(route finding.Verdict, now time.Time) finding.Verdict {
+	if o.reported == nil || !route.Health.IsFault() {
+		return route
+	}
+
+	if status := verdictAt(o.reported, now); status.Health.IsFault() {
+		route.Why += " Status: " + status.Why
+	}
+	return route
 }
 
 func (o routeObject) suspect(of kinds.Resource, problem network.Problem, level finding.Severity, now time.Time) *rules.Suspect {
@@ -117,12 +154,18 @@ func verdictsOn(k rules.Scanned, services []*kinds.ServiceRow, now time.Time) se
 			return rules.Checking
 		case x == nil:
 			return k.Verdicts[ids[name]].Verdict
-		case now.Sub(x.Reason.Since) < x.Grace:
-			return x.Meanwhile
 		default:
-			return x.Reason.Verdict(x.Severity)
+			return verdictAt(x, now)
 		}
 	}
+}
+
+func verdictAt(x *rules.Suspect, now time.Time) finding.Verdict {
+	if now.Sub(x.Reason.Since) < x.Grace {
+		return x.Meanwhile
+	}
+
+	return x.Reason.Verdict(x.Severity)
 }
 
 // checkALBActions judges the backends of an Ingress that are actions of the AWS Load Balancer Controller.

@@ -36,7 +36,13 @@ func ScanReleases(s *rules.Facts, in kinds.Resource) func(context.Context) ([]*r
 }
 
 func failedReleases(secrets []*kinds.Meta) (found []*rules.Suspect) {
-	revision := func(m *kinds.Meta) int { n, _ := strconv.Atoi(m.Labels.Get("version")); return n }
+	revision := func(m *kinds.Meta) int {
+		if _, n, ok := helm.ParseSecretName(m.Name); ok { // as in :helm
+			return n
+		}
+		n, _ := strconv.Atoi(m.Labels.Get("version"))
+		return n
+	}
 	newest := map[string]*kinds.Meta{}
 	for _, m := range secrets {
 		if name := m.Namespace + "/" + m.Labels.Get("name"); newest[name] == nil || revision(m) > revision(newest[name]) {
