@@ -10,7 +10,7 @@
 //	-- preview Deployment shop/web --    the beginning of a preview
 //
 // A section "workloads" before the commands adds Deployments with their pods, Services and logs; see [workload].
-// In a case that prints faults, each one must have the same verdict in its list, in :xray and in its preview.
+// All views must agree on each object of a case; see [agreement.check].
 // Instead of "objects", the section "dump" can name a dump beside the case, which has its own time.
 // FATHOM_UPDATE=1 writes the outputs; then read the difference.
 package cases
@@ -20,6 +20,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -41,6 +42,12 @@ import (
 )
 
 var noon = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
+
+// The many short-lived hubs make much garbage and keep little.
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(400)
+	m.Run()
+}
 
 func TestCases(t *testing.T) {
 	files, err := filepath.Glob("testdata/*/*.txtar")
@@ -66,9 +73,7 @@ func checkCase(t *testing.T, file string) {
 	update := os.Getenv("FATHOM_UPDATE") != ""
 	inputs, commands := archive.Files[:first], archive.Files[first:]
 
-	if slices.ContainsFunc(commands, func(f txtar.File) bool { return strings.HasPrefix(f.Name, "faults") }) {
-		t.Run("agreement", func(t *testing.T) { withInputs(t, filepath.Dir(file), inputs, checkAgreement) })
-	}
+	t.Run("agreement", func(t *testing.T) { withInputs(t, filepath.Dir(file), inputs, new(agreement).check) })
 
 	for i, command := range commands {
 		got := runCommand(t, filepath.Dir(file), inputs, command.Name)
