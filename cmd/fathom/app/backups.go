@@ -34,7 +34,7 @@ func BackupOptions(c *cluster.Cluster, dir, workDir string) backup.Options {
 	return backup.Options{Dir: dir, WorkDir: workDir, StateDir: state, Live: c.Etcd(), Worker: w,
 		Saved: func(ctx context.Context, all bool) ([]string, error) {
 			if dir == "" { // there is nothing else to show meanwhile
-				c.Recognize(ctx)
+				c.RecognizeEtcd(ctx)
 			}
 			return saved.Files(ctx, c, all)
 		}}
