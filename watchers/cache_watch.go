@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -24,9 +25,14 @@ const (
 	emptyKept = 4*time.Minute + 45*time.Second
 
 	mostCacheWatches = 150
-	// cacheSilence is longer than any watch lasts. Quiet kinds get no bookmarks, and reopening all would be most of the idle requests.
-	cacheSilence = 11 * time.Minute
 )
+
+// cacheWatchLimits are long, because quiet kinds get no bookmarks, and renewing their watches would be most of the idle
+// requests. A proxy that holds back events is noticed by the watches of rows; see [cache.tidy].
+func cacheWatchLimits() watchLimits {
+	lifetime := 10*time.Minute + rand.N(50*time.Minute)
+	return watchLimits{lifetime: lifetime, silence: lifetime + time.Minute}
+}
 
 // plan decides how an entry that was just loaded stays current. It needs the lock.
 func (c *cache) plan(e *cacheEntry) {
@@ -71,7 +77,9 @@ func (c *cache) nextTurn(resource schema.GroupResource, now time.Time) time.Time
 // tidy starts the watches that are wanted, and drops what has expired or is unused. The hub's janitor calls it.
 func (c *cache) tidy() {
 	var live []Key
+	watchesLag := false
 	for _, src := range c.hub.list() {
+		watchesLag = watchesLag || src.status.isHeldBack()
 		if state := src.status.State(); src.key.hasAllRows() && state.Phase == feed.Live && !state.Partial {
 			live = append(live, src.key)
 		}
@@ -107,7 +115,7 @@ func (c *cache) tidy() {
 
 	now := time.Now()
 	for resource := range c.entries {
-		c.drop(resource, func(e *cacheEntry) bool { return e.isLoaded() && e.isOver(now, c.hub.opt.Grace) })
+		c.drop(resource, func(e *cacheEntry) bool { return e.isLoaded() && e.isOver(now, c.hub.opt.Grace, watchesLag) })
 	}
 }
 
@@ -121,14 +129,14 @@ func (e *cacheEntry) isWanted() bool {
 	return false
 }
 
-func (e *cacheEntry) isOver(now time.Time, grace time.Duration) bool {
+func (e *cacheEntry) isOver(now time.Time, grace time.Duration, watchesLag bool) bool {
 	isKeptCurrent := e.stopWatch != nil || e.isCovered
 	isUnused := len(e.readers) == 0 && now.Sub(e.lastUsed) > grace
 
 	if isUnused && (isKeptCurrent || e.objects.bytes > 0) { // a refusal or an empty list costs nothing
 		return true
 	}
-	return !isKeptCurrent && now.After(e.expires)
+	return (!isKeptCurrent || watchesLag) && now.After(e.expires)
 }
 
 // follow applies changes until a watch fails. The entry then expires as if it had never had one, which is at once unless
@@ -138,7 +146,7 @@ func (c *cache) follow(ctx context.Context, e *cacheEntry) {
 
 	for {
 		began, before := time.Now(), version
-		err := c.hub.api.watch(ctx, e.ListOptions, version, cacheSilence, func(event watch.EventType, item []byte) error {
+		err := c.hub.api.watch(ctx, e.ListOptions, version, cacheWatchLimits(), func(event watch.EventType, item []byte) error {
 			meta, item, err := e.identify(item)
 			if err != nil {
 				return err

@@ -45,17 +45,22 @@ func (a *RawAPI) List(ctx context.Context, opt ListOptions) (Page, error) {
 // It returns nil if the watch was open and has ended, so that another can go on from the last event.
 func (a *RawAPI) Watch(ctx context.Context, opt ListOptions, version string, take func(watch.EventType, []byte) error) error {
 	opt.Fields = ""
-	return a.watch(ctx, opt, version, a.hub.opt.Silence, take)
+	return a.watch(ctx, opt, version, watchLimits{lifetime: 5*time.Minute + rand.N(5*time.Minute), silence: a.hub.opt.Silence}, take)
 }
 
-func (a *apiServer) watch(ctx context.Context, opt ListOptions, version string, silence time.Duration, take func(watch.EventType, []byte) error) error {
+// watchLimits say when the server ends a watch, and after which silence fathom does.
+type watchLimits struct{ lifetime, silence time.Duration }
+
+func (a *apiServer) watch(
+	ctx context.Context, opt ListOptions, version string, limits watchLimits, take func(watch.EventType, []byte) error,
+) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 
 	ctx, tap := a.withTap(ctx)
 	params := metav1.ListOptions{
 		Watch: true, ResourceVersion: version, AllowWatchBookmarks: true, LabelSelector: opt.Labels, FieldSelector: opt.Fields,
-		TimeoutSeconds: new(int64(300 + rand.IntN(300))),
+		TimeoutSeconds: new(int64(limits.lifetime.Seconds())),
 	}
 
 	opened := a.guard(tap, watchOpens, func() { cancel(context.DeadlineExceeded) })
@@ -67,7 +72,7 @@ func (a *apiServer) watch(ctx context.Context, opt ListOptions, version string, 
 		return because(ctx, err)
 	}
 	defer body.Close()
-	defer a.guard(tap, silence, func() { cancel(errSilent) })()
+	defer a.guard(tap, limits.silence, func() { cancel(errSilent) })()
 
 	err = readEvents(body, func(kind watch.EventType, obj []byte) error {
 		if kind == watch.Error {

@@ -83,3 +83,11 @@ func (s *status) bookmark() {
 		s.set(nil)
 	}
 }
+
+// isHeldBack reports whether something between fathom and the API server delays the events of this source's watches.
+func (s *status) isHeldBack() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	return s.silence.stale()
+}

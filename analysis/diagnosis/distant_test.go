@@ -79,7 +79,7 @@ func TestKindsAreReadInParallelAndThenWatched(t *testing.T) {
 		wantFaults(5*time.Second, 1)
 		judged := all.Faults()[0].ReadAt
 
-		for server.Take(); time.Since(began) < 11*time.Minute; {
+		for server.Take(); time.Since(began) < 65*time.Minute; { // until every watch has been renewed
 			wantFaults(time.Minute, 1)
 			if requests := server.Take(); len(requests) > 60 || slices.Contains(requests, "list /apis/example.com/v1/thing3s") {
 				t.Errorf("%d requests in an idle minute: %q", len(requests), requests)
@@ -93,6 +93,26 @@ func TestKindsAreReadInParallelAndThenWatched(t *testing.T) {
 		server.Define("example.com/v1", "Thing200")
 		server.Put(thing(200, "False"))
 		wantFaults(5*time.Minute, 3)
+	})
+}
+
+func TestBufferedWatchesAreNotTrusted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := distantServer(t)
+		server.Buffers = true
+		all := subscribeToAll(t, server.Hub(watchers.Options{}))
+
+		for minute := range 8 {
+			if minute == 1 {
+				server.Put(thing(3, "False"))
+			}
+			server.Put(`{apiVersion: v1, kind: Pod, metadata: {name: busy, namespace: shop}, status: {phase: Succeeded}}`)
+			<-time.After(time.Minute)
+		}
+
+		if faults := all.Faults(); len(faults) != 1 {
+			t.Errorf("%d faults, want the one that the watch has held back", len(faults))
+		}
 	})
 }
 

@@ -175,6 +175,9 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, wanted watchers.
 			_ = json.NewEncoder(w).Encode(e) // the request's context ends too
 		}
 		w.(http.Flusher).Flush()
+		if s.Buffers {
+			changed = nil
+		}
 
 		select {
 		case <-changed:

@@ -29,6 +29,8 @@ type Server struct {
 	Delay time.Duration // of each response
 	// Refuse returns the status with which a request for objects fails, or 0. It may be nil.
 	Refuse func(*http.Request) int
+	// Buffers makes a watch deliver only what happened before it was opened, as behind some proxies.
+	Buffers bool
 
 	t       *testing.T
 	address string
