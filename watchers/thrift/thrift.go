@@ -37,6 +37,7 @@ type Keeper struct {
 	mu                sync.Mutex
 	listing, changing bool
 	began             time.Time // since when lists have been running
+	percent           int       // the collector's target; 0 until it is set
 
 	counting sync.Mutex
 	lists    int // of all hubs
@@ -95,14 +96,17 @@ func (t *Keeper) ListCounter() func(n int) {
 func (t *Keeper) tune(what *bool, is bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if *what == is && !t.listing || os.Getenv("GOGC") != "" { // the heap grows with a list
+	if os.Getenv("GOGC") != "" {
 		return
 	}
 	if !t.listing {
 		t.began = time.Now()
 	}
 	*what = is
-	debug.SetGCPercent(t.target(liveHeap()))
+	if target := t.target(liveHeap()); target != t.percent { // setting it stops the world
+		t.percent = target
+		debug.SetGCPercent(target)
+	}
 }
 
 // Beside a heap that is not small, only a long list gets room. A short one would save no time, and the runtime never returns the
@@ -118,9 +122,16 @@ func (t *Keeper) target(live uint64) int {
 	case t.listing && (live < smallHeap || time.Since(t.began) >= longList):
 		return whileListing(live)
 	case t.changing:
-		return changeGC
+		return min(changeGC, forLargeHeap(live))
 	}
-	return calmGC
+	return min(calmGC, forLargeHeap(live))
+}
+
+// forLargeHeap returns the target that leaves about 10 MB of garbage, but no less than leastGC. Outside of lists fathom
+// allocates so little that a large heap would only fill its room with idle garbage.
+func forLargeHeap(live uint64) int {
+	const garbage, leastGC = 10 << 20, 20
+	return int(max(leastGC, 100*garbage/max(live, 1)))
 }
 
 func (t *Keeper) Dropped(rows int) { t.rows.Add(int64(rows)) }

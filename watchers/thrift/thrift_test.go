@@ -95,6 +95,16 @@ func TestLargeHeapsGetLessRoomWhileListing(t *testing.T) {
 	}
 }
 
+func TestLargeHeapsCollectGarbageSooner(t *testing.T) {
+	calm, changing := &Keeper{}, &Keeper{changing: true}
+
+	for mb, want := range map[uint64][2]int{0: {calmGC, changeGC}, 20: {calmGC, changeGC}, 40: {25, 25}, 500: {20, 20}} {
+		if got := [2]int{calm.target(mb << 20), changing.target(mb << 20)}; got != want {
+			t.Errorf("%d MB: GOGC %d, want %d", mb, got, want)
+		}
+	}
+}
+
 func TestOnlyALongListTriplesALargeHeap(t *testing.T) {
 	t.Setenv("GOGC", "")
 	defer debug.SetGCPercent(debug.SetGCPercent(100))
@@ -108,12 +118,12 @@ func TestOnlyALongListTriplesALargeHeap(t *testing.T) {
 		}
 		for range 2 {
 			k.Running(1)
-			want("at first", listGC, calmGC)
+			want("at first", listGC, 33)
 			<-time.After(longList)
 			k.Running(2)
 			want("later", listGC, listGC)
 			k.Running(0)
-			want("afterwards", calmGC, calmGC)
+			want("afterwards", calmGC, 33)
 		}
 	})
 }
