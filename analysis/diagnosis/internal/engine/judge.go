@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/analysis/diagnosis/internal/rules"
@@ -29,7 +30,7 @@ type judge struct {
 	deadlines map[kinds.ObjectName]time.Time
 	clock     rules.Clock // with the earliest deadline
 
-	troubled map[kinds.ObjectName]*kinds.PodRow // the index's pods, to which events lead
+	troubled map[types.NamespacedName]*kinds.PodRow // the index's pods, to which events lead
 	due      sets.Set[kinds.ObjectName]
 	allDue   bool
 	// isProvisional means that the faults were found before all of their inputs had arrived.
@@ -48,7 +49,7 @@ func newJudge(h *watchers.Hub, namespace string) *judge {
 
 // reset keeps the faults until they are judged again, for their start.
 func (j *judge) reset() {
-	j.Index, j.troubled = rules.NewIndex(j.hub), map[kinds.ObjectName]*kinds.PodRow{}
+	j.Index, j.troubled = rules.NewIndex(j.hub), map[types.NamespacedName]*kinds.PodRow{}
 	j.deadlines, j.due, j.allDue = map[kinds.ObjectName]time.Time{}, sets.New[kinds.ObjectName](), true
 }
 
@@ -76,10 +77,10 @@ func (j *judge) add(row feed.Row) { j.change(nil, row) }
 // change replaces a row. Either may be nil.
 func (j *judge) change(before, after feed.Row) {
 	if pod, ok := before.(*kinds.PodRow); ok {
-		rules.DeleteIfSame(j.troubled, rules.PodResource.NameOf(pod), pod)
+		rules.DeleteIfSame(j.troubled, types.NamespacedName{Namespace: pod.Namespace, Name: pod.Name}, pod)
 	}
 	if pod, ok := after.(*kinds.PodRow); ok && rules.Suspicious(pod) {
-		j.troubled[rules.PodResource.NameOf(pod)] = pod
+		j.troubled[types.NamespacedName{Namespace: pod.Namespace, Name: pod.Name}] = pod
 	}
 	if after != nil && j.PodNamespaces != nil && !j.PodNamespaces.Has(after.GetNamespace()) {
 		_, showsAccess := after.(*kinds.PodRow)
@@ -107,9 +108,10 @@ func (j *judge) markReaders(row feed.Row) {
 			j.markOwnersOf(r)
 		}
 	case *kinds.EventRow:
-		if pod := j.troubled[r.About]; pod != nil {
+		isAboutPod := r.About.Kind == rules.PodResource.Kind
+		if pod := j.troubled[types.NamespacedName{Namespace: r.About.Namespace, Name: r.About.Name}]; pod != nil && isAboutPod {
 			j.markOwnersOf(pod)
-		} else if rules.ExplainsFaults(r) && r.About.Kind != rules.PodResource.Kind {
+		} else if rules.ExplainsFaults(r) && !isAboutPod {
 			j.due.Insert(r.About, kinds.OwnerOf(j.Owners[r.About]))
 		}
 	case *kinds.WorkloadRow:
