@@ -49,7 +49,7 @@ func New(store *Store, q Query, min time.Duration, state func() State, release f
 		first.State = State{Phase: Connecting, Since: first.At}
 	}
 	f.cur.Store(first)
-	f.sub = store.Subscribe(f.wake, q.Within)
+	f.sub = store.subscribe(&Subscription{wake: f.wake, within: q.Within, hasSnapshots: true})
 	return f
 }
 

@@ -15,6 +15,10 @@ const maxDelta = 4096
 // maxRecent is for how many builds a snapshot can still find its rows by ID. The UI is at most one build behind.
 const maxRecent = 8
 
+// maxRecentRows limits the replaced rows that are kept for this, apart from those of the last build. A computed list may
+// replace all of its rows in each build.
+const maxRecentRows = 512
+
 // Store holds the rows of one source. A write is O(1): it replaces a row and notifies the subscribed builders.
 type Store struct {
 	mu      sync.RWMutex
@@ -39,12 +43,26 @@ type Subscription struct {
 	closed  bool
 	seq     uint64 // number of the last take
 	recent  []take // the last takes, oldest first; see rowAt
+
+	hasSnapshots bool // only these need recent, which keeps replaced rows alive
 }
 
 // take is what one build has changed, with the previous version of each row.
 type take struct {
 	seq    uint64
 	before map[string]Row
+}
+
+func (s *Subscription) remember(latest take) {
+	first, rows := len(s.recent), len(latest.before)
+	for first > 0 && len(s.recent)-first < maxRecent-1 {
+		if rows += len(s.recent[first-1].before); rows > maxRecentRows {
+			break
+		}
+		first--
+	}
+
+	s.recent = append(slices.Delete(s.recent, 0, first), latest)
 }
 
 func (s *Subscription) poke() { run.Wake(s.wake) }
@@ -54,7 +72,12 @@ func NewStore() *Store {
 }
 
 func (s *Store) Subscribe(wake chan struct{}, within Within) *Subscription {
-	sub := &Subscription{wake: wake, within: within, changed: map[string]Row{}, all: true}
+	return s.subscribe(&Subscription{wake: wake, within: within})
+}
+
+func (s *Store) subscribe(sub *Subscription) *Subscription {
+	within := sub.within
+	sub.changed, sub.all = map[string]Row{}, true
 	s.mu.Lock()
 	s.subs[sub] = struct{}{}
 	if within.Index != nil {
@@ -338,10 +361,9 @@ func (s *Store) Take(sub *Subscription, full bool) Delta {
 			}
 		}
 		sub.seq++
-		if len(sub.recent) == maxRecent {
-			sub.recent = slices.Delete(sub.recent, 0, 1)
+		if sub.hasSnapshots {
+			sub.remember(take{sub.seq, sub.changed})
 		}
-		sub.recent = append(sub.recent, take{sub.seq, sub.changed})
 		sub.changed = map[string]Row{}
 	}
 	sub.all = false
