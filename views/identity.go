@@ -140,11 +140,13 @@ func etcdHealth(s *etcd.Snapshot) (theme.Style, string) {
 		return theme.Bad, "etcd unreachable"
 	case !q.Has:
 		return theme.Bad, "etcd no quorum"
-	case q.Reachable < q.Voters:
-		return theme.Warn, fmt.Sprintf("etcd %d/%d", q.Reachable, q.Voters)
+	case q.Unknown > 0 && q.Up()+q.Unknown == q.Voters:
+		return theme.Good, "etcd quorum"
+	case q.Up() < q.Voters:
+		return theme.Warn, fmt.Sprintf("etcd %d/%d", q.Up(), q.Voters)
 	case q.CanLose < (q.Voters-1)/2: // all answer, but not all are in contact with the leader
 		return theme.Warn, fmt.Sprintf("etcd %d/%d", q.CanLose+cluster.Majority(q.Voters), q.Voters)
 	default:
-		return theme.Good, fmt.Sprintf("etcd %d/%d", q.Reachable, q.Voters)
+		return theme.Good, fmt.Sprintf("etcd %d/%d", q.Up(), q.Voters)
 	}
 }

@@ -70,6 +70,8 @@ type EndpointReport struct {
 	Learner   bool     `json:"learner"`
 	Errors    []string `json:"errors,omitempty"`
 	Error     string   `json:"error,omitempty"`
+	// Peers is what the other members report about one that is not reachable at the address that it advertises.
+	Peers cluster.Hearsay `json:"peers,omitempty"`
 }
 
 // CertificateReport describes a certificate, either ours or a server's.

@@ -121,6 +121,10 @@ func (e *EtcdReport) section() section {
 			s.row(p.Endpoint, p.Name, "reachable", latency(p.LatencyMS), p.Version, p.Role)
 		case p.Denied:
 			s.row(p.Endpoint, cmp.Or(p.Name, "?"), "denied")
+		case p.Peers == cluster.Connected:
+			s.row(p.Endpoint, p.Name, "connected to its peers")
+		case p.Peers == cluster.Unknowable:
+			s.row(p.Endpoint, p.Name, "unknown")
 		default:
 			s.row(p.Endpoint, cmp.Or(p.Name, "?"), "unreachable")
 		}

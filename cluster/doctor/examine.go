@@ -120,17 +120,7 @@ func (d *doctor) etcd(ctx context.Context) {
 	if list, err := e.MemberList(ctx); err == nil {
 		known = list.Members
 	}
-	for _, m := range known {
-		_, _ = e.AddEndpoints(m.ClientURLs...) // ignore URLs that cannot be used
-	}
-	members := e.Members()
-	r := &EtcdReport{Source: e.Source(), Prefix: e.FindPrefix(ctx), Endpoints: make([]EndpointReport, len(members))}
-	d.Etcd = r
-	for a := range cluster.Ask(ctx, members, func(ctx context.Context, m *cluster.Member) (EndpointReport, error) {
-		return d.endpoint(ctx, m, known), nil
-	}) {
-		r.Endpoints[slices.Index(members, a.From)] = a.Said
-	}
+	d.Etcd = &EtcdReport{Source: e.Source(), Prefix: e.FindPrefix(ctx), Endpoints: d.examineMembers(ctx, known)}
 }
 
 func (d *doctor) endpoint(ctx context.Context, m *cluster.Member, known []*pb.Member) EndpointReport {

@@ -109,7 +109,7 @@ func serverDown(r doctor.Report) bool {
 	if k := r.Kubernetes; k != nil && (!k.Reachable || slices.ContainsFunc(k.Readyz, func(c cluster.Check) bool { return !c.OK })) {
 		return true
 	}
-	return r.Etcd != nil && slices.ContainsFunc(r.Etcd.Endpoints, func(e doctor.EndpointReport) bool { return !e.Reachable && !e.Denied || len(e.Errors) > 0 })
+	return r.Etcd != nil && slices.ContainsFunc(r.Etcd.Endpoints, doctor.EndpointReport.IsDown)
 }
 
 func reportOf(r *outage.Report) *hostReport {

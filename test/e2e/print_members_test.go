@@ -47,6 +47,7 @@ type member struct {
 	ClientCertNotAfter *string  `json:"clientCertNotAfter"`
 	PeerCertNotAfter   *string  `json:"peerCertNotAfter"`
 	Metrics            string   `json:"metrics"`
+	Peers              string   `json:"peers"`
 }
 
 func members(t *testing.T, env []string) []member {

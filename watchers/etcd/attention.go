@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"fathom/cluster"
 	"fathom/internal/run"
 )
 
@@ -78,10 +79,13 @@ func (w *Watcher) rest(ctx context.Context, base, calm, offset time.Duration) bo
 // uneasy reports whether the cluster needs close attention even if nobody is looking: a voter does not answer every
 // request, voters disagree about the leader, or the leader is new.
 func uneasy(s *Snapshot) bool {
-	if !s.Polled || !s.Quorum.Has || s.Quorum.Leader == 0 || s.Quorum.Reachable < s.Quorum.Voters {
+	if !s.Polled || !s.Quorum.Has || s.Quorum.Leader == 0 || s.Quorum.Up() < s.Quorum.Voters {
 		return true
 	}
 	for _, m := range s.Members {
+		if m.Hearsay == cluster.Connected {
+			continue
+		}
 		if !m.Reachable || m.LeaderID != s.Quorum.Leader || m.Serializable.Err != "" || m.Linearizable.Err != "" && !m.IsLearner {
 			return true
 		}

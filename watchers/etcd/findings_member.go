@@ -8,6 +8,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"fathom/cluster"
 	"fathom/internal/figure"
 	"fathom/internal/finding"
 )
@@ -51,6 +52,16 @@ func (m *model) memberFindings(ds *drafts, s *Snapshot, r *MemberRow, now time.T
 		return
 	case r.Role == Denied:
 		ds.add(FoundDenied, finding.Warning, r, "cannot read %s's status: %s", name, strings.Join(r.Errors, "; "))
+		return
+	case r.Hearsay == cluster.Connected:
+		return
+	case r.Hearsay == cluster.Unknowable:
+		d := ds.add(FoundUnreachable, finding.Info, r, "%s's state is unknown: %s does not lead to it from this machine", name, r.Endpoint)
+		d.Meaning = "The member advertises an address that only works on its own host, and no other member's metrics are available."
+		d.Next = "Pass every member's address with --etcd-endpoints, or a member's metrics URL with --etcd-metrics-urls."
+		return
+	case r.Hearsay == cluster.Disconnected:
+		ds.add(FoundUnreachable, finding.Warning, r, "%s is unreachable: %s; its peers report it disconnected", name, strings.Join(r.Errors, "; "))
 		return
 	case !r.Reachable:
 		if r.Polled {

@@ -3,6 +3,8 @@ package etcd
 import (
 	"cmp"
 	"time"
+
+	"fathom/cluster"
 )
 
 // Role is a member's role in the cluster.
@@ -65,6 +67,9 @@ type MemberRow struct {
 	Certs []Certificate
 
 	Growth Growth
+
+	// Hearsay is what the other members report about one that may be out of reach only from here.
+	Hearsay cluster.Hearsay
 
 	// stranger means that it is not in the member list, although there is one, so it has no vote.
 	stranger bool

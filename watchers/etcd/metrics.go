@@ -1,6 +1,10 @@
 package etcd
 
-import "time"
+import (
+	"time"
+
+	"fathom/cluster"
+)
 
 // Metrics are the metrics of a member, read every five seconds. A value that the member does not report is nil, never
 // 0. Metrics are immutable.
@@ -19,6 +23,8 @@ type Metrics struct {
 	// PeerRTTP99 is the highest value in Peers (etcd_network_peer_round_trip_time_seconds).
 	PeerRTTP99 *time.Duration
 	Peers      []PeerRTT // by member ID
+
+	ActivePeers cluster.ActivePeers // nil if the metrics do not say whose they are
 
 	ProposalsPending  *uint64  // current number; if it stays above a few, the cluster cannot commit as fast as requests arrive
 	ProposalsFailed   *Counter // mostly proposals that were pending when the leader was lost

@@ -38,6 +38,9 @@ func (t *meter) add(r *reading, url string) *Metrics {
 	t.readings = append(t.readings, r)
 	base, baseRTT := t.from(meterOver), t.from(meterOverRTT)
 	m := &Metrics{At: r.at, URL: url, Over: r.at.Sub(base.at)}
+	if r.member != 0 {
+		m.ActivePeers = r.active
+	}
 	m.FsyncP99, m.CommitP99 = r.fsync.p99(base.fsync), r.commit.p99(base.commit)
 	for id, h := range r.rtt {
 		p := PeerRTT{Member: id}
@@ -123,6 +126,9 @@ func (w *Watcher) measure(ctx context.Context, c *conn) {
 			w.changed()
 		}
 		base, calm := w.timing.metrics, w.timing.calmMetrics
+		if w.model.awaitsFirstMetrics(c) { // its first status came late
+			base, calm = offset, offset
+		}
 		if failures > 3 { // there seem to be none, so ask less often
 			base, calm = 6*base, 6*calm
 		}

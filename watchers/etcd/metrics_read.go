@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 	prom "github.com/prometheus/common/model"
 
+	"fathom/cluster"
 	"fathom/internal/buckets"
 )
 
@@ -24,6 +25,7 @@ const (
 	nameFsync             = "etcd_disk_wal_fsync_duration_seconds"
 	nameCommit            = "etcd_disk_backend_commit_duration_seconds"
 	nameRTT               = "etcd_network_peer_round_trip_time_seconds"
+	nameActivePeers       = "etcd_network_active_peers"
 	namePending           = "etcd_server_proposals_pending"
 	nameFailed            = "etcd_server_proposals_failed_total"
 	nameSlowApply         = "etcd_server_slow_apply_total"
@@ -42,6 +44,7 @@ var wanted = map[string]bool{
 	nameID: true, nameFsync: true, nameCommit: true, nameRTT: true, namePending: true, nameFailed: true, nameSlowApply: true,
 	nameHeartbeatFailures: true, nameLeaderChanges: true, nameSlowWatchers: true,
 	nameCompactRevision: true, nameKeys: true, nameQuota: true, nameResident: true, nameStarted: true,
+	nameActivePeers: true,
 }
 
 // reading is the result of reading a member's metrics once.
@@ -52,7 +55,8 @@ type reading struct {
 	fsync   histogram
 	commit  histogram
 	rtt     map[uint64]histogram // by peer
-	started float64              // process_start_time_seconds; 0 if missing
+	active  cluster.ActivePeers
+	started float64 // process_start_time_seconds; 0 if missing
 }
 
 // histogram is a histogram as in Prometheus: cumulative, by upper bound.
@@ -72,7 +76,7 @@ func parseMetrics(r io.Reader, at time.Time) (*reading, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the response is not in Prometheus text format: %w", err)
 	}
-	out := &reading{at: at, values: map[string]float64{}, rtt: map[uint64]histogram{}}
+	out := &reading{at: at, values: map[string]float64{}, rtt: map[uint64]histogram{}, active: cluster.ActivePeers{}}
 	for name, f := range families {
 		switch name {
 		case nameID:
@@ -81,6 +85,10 @@ func parseMetrics(r io.Reader, at time.Time) (*reading, error) {
 			out.fsync = histogramOf(f.GetMetric()[0])
 		case nameCommit:
 			out.commit = histogramOf(f.GetMetric()[0])
+		case nameActivePeers:
+			for _, m := range f.GetMetric() {
+				out.active[hexLabel(m, "Remote")] = m.GetGauge().GetValue() > 0
+			}
 		case nameRTT:
 			for _, m := range f.GetMetric() {
 				if id := hexLabel(m, "To"); id != 0 {

@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"fathom/cluster"
@@ -15,6 +16,8 @@ type Quorum struct {
 	Why         string // unless Has is set: why the quorum is lost or unknown; untrusted text
 	Voters      int    // number of voting members or, if the member list is unknown, of endpoints
 	Reachable   int    // number of voters that responded to the last poll
+	Connected   int    // number of other voters, which their peers report connected
+	Unknown     int    // number of other voters, whose state cannot be known from here
 	CanLose     int    // how many of the voters that follow the leader can still fail; 0 without a quorum
 	Leader      uint64 // member ID; 0 if most reachable voters do not agree on one
 	LeaderName  string // untrusted text
@@ -22,6 +25,9 @@ type Quorum struct {
 	LeaderSince time.Time
 	Changes     int // number of leadership changes that were seen; if 0, LeaderSince is only when the leader was first seen
 }
+
+// Up returns the number of voters that are known to be running.
+func (q *Quorum) Up() int { return q.Reachable + q.Connected }
 
 // leadership is the time of one leader in one term.
 type leadership struct {
@@ -48,6 +54,12 @@ func quorum(rows []*MemberRow, now time.Time, fresh time.Duration) Quorum {
 			continue
 		}
 		q.Voters++
+		switch r.Hearsay {
+		case cluster.Connected:
+			q.Connected++
+		case cluster.Unknowable:
+			q.Unknown++
+		}
 		if !r.Reachable && r.Role != Denied {
 			continue
 		}
@@ -83,7 +95,7 @@ func quorum(rows []*MemberRow, now time.Time, fresh time.Duration) Quorum {
 		lost("no voting member is reachable")
 	case q.Leader == 0 && denied > 0 && answered > 0:
 		q.Has = true // permission is only checked after the leader has confirmed the read
-		q.CanLose = max(0, confirmed-majority)
+		q.CanLose = max(0, confirmed+q.Connected-majority)
 	case q.Leader == 0 && denied > 0 && reads < q.Reachable:
 		q.Why = "permission denied reading member status"
 	case q.Leader == 0 && denied > 0:
@@ -94,11 +106,11 @@ func quorum(rows []*MemberRow, now time.Time, fresh time.Duration) Quorum {
 		lost("the reachable members disagree on the leader")
 	case reads > 0 && answered == 0:
 		lost("members report a leader, but all linearizable reads are failing")
-	case polled && q.Reachable < majority && answered == 0:
+	case polled && q.Up() < majority && answered == 0:
 		q.Why = fmt.Sprintf("only %d of %d voting members are reachable, and no linearizable read has been tried yet", q.Reachable, q.Voters)
 	default:
 		q.Has = true
-		q.CanLose = max(0, following+confirmed-majority) // members that respond but are cut off from the leader are already lost
+		q.CanLose = max(0, following+confirmed+q.Connected-majority) // members that respond but are cut off from the leader are already lost
 	}
 	for _, r := range rows {
 		if r.MemberID == q.Leader && q.Leader != 0 {
@@ -113,7 +125,9 @@ func quorum(rows []*MemberRow, now time.Time, fresh time.Duration) Quorum {
 func (m *model) snapshot(now time.Time, fresh time.Duration) *Snapshot {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.polled = m.polled || m.complete()
+	rows := m.rows()
+	m.addHearsay(rows, now)
+	m.polled = m.polled || m.complete() && !slices.ContainsFunc(rows, func(r *MemberRow) bool { return !r.Polled })
 	s := &Snapshot{Gen: m.gen + 1, At: now, Polled: m.polled, ClusterID: m.clusterID()}
 	any := false
 	for _, c := range m.conns {
@@ -124,7 +138,7 @@ func (m *model) snapshot(now time.Time, fresh time.Duration) *Snapshot {
 		return nil
 	}
 	m.gen++
-	s.Members, s.OurCert = m.rows(), m.ours
+	s.Members, s.OurCert = rows, m.ours
 	s.Quorum = quorum(s.Members, now, fresh)
 	if s.Kine {
 		s.Quorum = Quorum{Why: kine}

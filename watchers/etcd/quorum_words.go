@@ -25,16 +25,16 @@ func (q *Quorum) Words() []string {
 	default:
 		out = append(out, fmt.Sprintf("%d voting members, quorum is %d: %d can fail", q.Voters, need, spare))
 	}
-	switch down := q.Voters - q.Reachable; {
+	switch down := q.Voters - q.Up(); {
 	case q.NoAnswer():
 		out = append(out, fmt.Sprintf("0 of %d voters reachable: quorum unknown", q.Voters))
-	case q.Lost && q.Reachable < need:
-		out = append(out, fmt.Sprintf("%d of %d voters reachable: %d more must recover before etcd accepts writes", q.Reachable, q.Voters, need-q.Reachable))
+	case q.Lost && q.Up() < need:
+		out = append(out, fmt.Sprintf("%d of %d voters reachable: %d more must recover before etcd accepts writes", q.Up(), q.Voters, need-q.Up()))
 	case q.Lost:
 		out = append(out, "etcd cannot accept writes: "+q.Why)
 	case !q.Has:
 		out = append(out, "quorum unknown: "+q.Why)
-	case q.unseen():
+	case q.ToleranceUnknown():
 		out = append(out, fmt.Sprintf("only %d of %d voters reachable from here; quorum holds, but the failure tolerance is unknown", q.Reachable, q.Voters))
 	case q.Voters > 1 && q.CanLose == 0 && spare > 0:
 		out = append(out, fmt.Sprintf("%s down: if another fails, etcd will stop accepting writes", figure.IsAre(spare, "member")))
@@ -47,9 +47,10 @@ func (q *Quorum) Words() []string {
 // NoAnswer reports whether no voting member answers. The quorum is then unknown: it may be fathom that cannot connect.
 func (q *Quorum) NoAnswer() bool { return q.Lost && q.Reachable == 0 }
 
-// unseen reports whether there is a quorum although less than a majority responds to us. The others may be out of reach
-// only for us.
-func (q *Quorum) unseen() bool { return q.Has && q.Reachable < cluster.Majority(q.Voters) }
+// ToleranceUnknown reports whether there is a quorum, but too little is known about the members that do not respond.
+func (q *Quorum) ToleranceUnknown() bool {
+	return q.Has && (q.Up() < cluster.Majority(q.Voters) || q.Unknown > 0)
+}
 
 // IfGone says what happens if a member stops or is removed from the cluster. It returns "" if there is no such row.
 func (s *Snapshot) IfGone(id string) string {
@@ -59,7 +60,7 @@ func (s *Snapshot) IfGone(id string) string {
 	}
 	m, q := s.Members[i], &s.Quorum
 	need := cluster.Majority(q.Voters)
-	gone := !m.Reachable && m.Role != Denied
+	gone := !m.Reachable && m.Role != Denied && m.Hearsay != cluster.Connected
 	switch {
 	case m.MemberID == 0 || s.ClusterID != 0 && m.ClusterID != 0 && m.ClusterID != s.ClusterID:
 		return "not a member of this cluster: no effect on quorum"
@@ -71,7 +72,7 @@ func (s *Snapshot) IfGone(id string) string {
 		return "quorum unknown: " + q.Why
 	case gone && !q.Has:
 		return "member is down; " + q.Why
-	case gone && q.unseen():
+	case gone && q.ToleranceUnknown():
 		return "unreachable from here, but may be healthy: the other members report quorum"
 	case gone && q.CanLose == 0:
 		return fmt.Sprintf("member is down: if another fails, etcd will stop accepting writes (quorum is %d of %d)", need, q.Voters)
@@ -83,7 +84,7 @@ func (s *Snapshot) IfGone(id string) string {
 		return fmt.Sprintf("member is partitioned and does not count towards quorum; the cluster can tolerate %s", figure.Plural(q.CanLose, "more failure"))
 	case q.Voters == 1:
 		return "" // a finding says it
-	case q.unseen():
+	case q.ToleranceUnknown():
 		return "effect of losing this member is unknown: too few members are reachable"
 	case q.CanLose == 0:
 		return fmt.Sprintf("if this member fails, quorum (%d of %d) is lost: etcd cannot accept writes until the member recovers", need, q.Voters)

@@ -103,7 +103,7 @@ var memberKeys = []string{"name", "id", "endpoint", "role", "term", "commitIndex
 	"dbSizeInUse", "quota", "version", "storageVersion", "reachable", "errors", "peerUrls", "isLearner", "lagPerSecond", "fragmentation",
 	"growthBytesPerSecond", "quotaSecondsLeft", "serializableReadSeconds", "linearizableReadSeconds", "peerRoundTripP99Seconds",
 	"walFsyncP99Seconds", "backendCommitP99Seconds", "proposalsPending", "proposalsFailed", "slowApplies", "heartbeatFailures", "leaderChanges",
-	"clientCertNotAfter", "peerCertNotAfter", "metrics"}
+	"clientCertNotAfter", "peerCertNotAfter", "metrics", "peers"}
 
 func memberValues(m *etcd.MemberRow) []any {
 	id := ""
@@ -124,7 +124,8 @@ func memberValues(m *etcd.MemberRow) []any {
 		total := counters[i].total(m)
 		values = append(values, known(total, total >= 0))
 	}
-	return append(values, list.TimeValue(firstEnd(m.Certs, etcd.CertServer).NotAfter), list.TimeValue(firstEnd(m.Certs, etcd.CertPeer).NotAfter), metricsState(m))
+	values = append(values, list.TimeValue(firstEnd(m.Certs, etcd.CertServer).NotAfter), list.TimeValue(firstEnd(m.Certs, etcd.CertPeer).NotAfter))
+	return append(values, metricsState(m), string(m.Hearsay))
 }
 
 // known returns nil, which is null in JSON, for unknown values.

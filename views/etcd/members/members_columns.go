@@ -134,7 +134,7 @@ func memberColumns(env *views.Env) []list.Column {
 		cell := cols[i].Cell
 		cols[i].Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 			text, style := cell(r, now)
-			if !r.(M).Reachable && style == theme.Default {
+			if m := r.(M); !m.Reachable && style == theme.Default || m.Hearsay.Excuses() && style == theme.Bad {
 				style = theme.Dim // the last known value
 			}
 			return text, style
@@ -183,6 +183,10 @@ func memberStatus(g *theme.Glyphs, m *etcd.MemberRow, now time.Time) (string, th
 		return string(g.Pending) + " not joined", theme.Pending
 	case m.Role == etcd.Denied: // it answers, so its reads are measured
 		return string(g.Warn) + " denied", theme.Warn
+	case m.Hearsay == cluster.Connected:
+		return string(g.Good) + " seen by peers", theme.Good
+	case m.Hearsay == cluster.Unknowable:
+		return string(g.Unknown) + " unknown", theme.Dim
 	case !m.Reachable && m.LastSeen.IsZero():
 		return bad("unreachable")
 	case !m.Reachable:

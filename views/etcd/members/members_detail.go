@@ -32,6 +32,8 @@ func (p *members) memberFacts(m *etcd.MemberRow, w, h int, graphs bool, now time
 	seen := !m.LastSeen.IsZero()
 	if errs := memberErrors(m); len(errs) == 0 {
 		f.Text("errors", theme.Dim, "none")
+	} else if m.Hearsay.Excuses() {
+		f.Text("errors", theme.Dim, errs...)
 	} else {
 		f.Text("errors", theme.Bad, errs...)
 	}

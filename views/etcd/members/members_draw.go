@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"fathom/cluster"
 	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/theme"
@@ -103,16 +102,20 @@ func (p *members) sayQuorum(line *detail.Clauses) {
 		line.Say(theme.Bad, "%c reachable 0/%d", g.Bad, q.Voters)
 		line.Say(theme.Bad, "%s", q.Why)
 	case !q.Has:
-		line.Say(theme.Bad, "%c no quorum %d/%d", g.Bad, q.Reachable, q.Voters)
+		line.Say(theme.Bad, "%c no quorum %d/%d", g.Bad, q.Up(), q.Voters)
 		line.Say(theme.Bad, "%s", q.Why)
+	case q.Unknown > 0 && q.Up()+q.Unknown == q.Voters:
+		line.Say(theme.Good, "%c quorum", g.Good)
+		line.Say(theme.Default, "%d of %d members unknown", q.Unknown, q.Voters)
+		return
 	case q.CanLose < (q.Voters-1)/2:
-		line.Say(theme.Warn, "%c quorum %d/%d", g.Warn, q.Reachable, q.Voters)
+		line.Say(theme.Warn, "%c quorum %d/%d", g.Warn, q.Up(), q.Voters)
 	default:
-		line.Say(theme.Good, "%c quorum %d/%d", g.Good, q.Reachable, q.Voters)
+		line.Say(theme.Good, "%c quorum %d/%d", g.Good, q.Up(), q.Voters)
 	}
 	switch {
 	case !q.Has || q.Voters == 1:
-	case q.Reachable < cluster.Majority(q.Voters): // the others may be out of reach only from here
+	case q.ToleranceUnknown(): // the others may be out of reach only from here
 		line.Say(theme.Warn, "failure tolerance unknown")
 	case q.CanLose == 0:
 		line.Say(theme.Warn, "no more can fail")

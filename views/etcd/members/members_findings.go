@@ -86,7 +86,7 @@ func (p *members) drawFindings(a draw.Area, selected *etcd.MemberRow, now time.T
 
 func (p *members) drawFinding(a draw.Area, f *etcd.Finding, others int, now time.Time) {
 	style := views.FindingLevel(f.Severity)
-	if f.Cause == etcd.FoundUnreachable { // as in the member's row
+	if f.Cause == etcd.FoundUnreachable && style == theme.Warn { // as in the member's row
 		style = theme.Bad
 	}
 

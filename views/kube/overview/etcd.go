@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"fathom/cluster"
 	"fathom/internal/figure"
 	"fathom/theme"
 	"fathom/ui/pane"
@@ -57,8 +58,8 @@ func (d *data) quorumLine(now time.Time) (l line, details []line) {
 		return l, nil
 	}
 	q := e.Quorum
-	l.value, l.total, l.stale = new(int64(q.Reachable)), new(int64(q.Voters)), aged(e.State, now)
-	l.status = fmt.Sprintf("quorum %d/%d", q.Reachable, q.Voters)
+	l.value, l.total, l.stale = new(int64(q.Up())), new(int64(q.Voters)), aged(e.State, now)
+	l.status = fmt.Sprintf("quorum %d/%d", q.Up(), q.Voters)
 	var facts []string
 	switch {
 	case q.NoAnswer():
@@ -71,6 +72,9 @@ func (d *data) quorumLine(now time.Time) (l line, details []line) {
 		facts = append(facts, cmp.Or(q.Why, "writes are unavailable"))
 	case q.Voters == 1:
 		l.level = theme.Good
+	case q.Unknown > 0:
+		l.level, l.status = theme.Good, "quorum"
+		facts = append(facts, figure.Plural(q.Unknown, "member")+" unknown")
 	case q.CanLose == 0:
 		l.level = theme.Warn
 		facts = append(facts, "no failure tolerance")
@@ -78,7 +82,7 @@ func (d *data) quorumLine(now time.Time) (l line, details []line) {
 		l.level = theme.Good
 		facts = append(facts, fmt.Sprintf("%d more can fail", q.CanLose))
 	}
-	if q.Has && q.Reachable < q.Voters {
+	if q.Has && q.Up()+q.Unknown < q.Voters {
 		l.level = theme.Warn
 	}
 	l.brief = kube.JoinDotted(l.status, strings.Replace(strings.Join(facts, ""), " more", "", 1))
@@ -125,6 +129,12 @@ func memberLine(m *etcd.MemberRow, now time.Time) line {
 	switch {
 	case m.Role == etcd.Unreachable && !m.Polled:
 		l.level, l.status = theme.Pending, "waiting"
+		return l
+	case m.Hearsay == cluster.Connected:
+		l.status, l.detail = "connected", "reported by its peers; not reachable from this machine"
+		return l
+	case m.Hearsay == cluster.Unknowable:
+		l.level, l.status, l.detail = theme.Default, "unknown", "not reachable from this machine"
 		return l
 	case m.Role == etcd.Unreachable:
 		l.level = theme.Bad

@@ -1,0 +1,66 @@
+package etcd
+
+import (
+	"slices"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"fathom/cluster"
+)
+
+// addHearsay adds what the peers report to the rows of members that may be out of reach only from here. The caller holds m.mu.
+func (m *model) addHearsay(rows []*MemberRow, now time.Time) {
+	var taken []string
+	var reports []cluster.ActivePeers
+	for _, c := range m.conns {
+		if c.ok {
+			taken = append(taken, c.member.Endpoint)
+		}
+		if q := c.metrics; (c.ok || c.denied) && q != nil && q.ActivePeers != nil && now.Sub(q.At) <= meterFresh {
+			reports = append(reports, q.ActivePeers)
+		}
+	}
+
+	for _, r := range rows {
+		if !m.mayBeOutOfReach(r) {
+			continue
+		}
+		if !m.polled && m.awaitsMetrics() {
+			r.Polled = false
+			continue
+		}
+
+		var clientURLs []string
+		if i := slices.IndexFunc(m.list, func(l *pb.Member) bool { return l.ID == r.MemberID }); i >= 0 {
+			clientURLs = m.list[i].ClientURLs
+		}
+		r.Hearsay = cluster.HearsayOf(r.MemberID, reports, cluster.MisleadingAddress(clientURLs, r.PeerURLs, taken))
+	}
+}
+
+// mayBeOutOfReach is false for a member that has answered before, or at an endpoint that was given: its clients use
+// that address too, whatever its peers report. The caller holds m.mu.
+func (m *model) mayBeOutOfReach(r *MemberRow) bool {
+	if r.Role != Unreachable || !r.Polled || r.MemberID == 0 {
+		return false
+	}
+
+	given := slices.ContainsFunc(m.conns, func(c *conn) bool { return !c.member.Learned && !c.ok && c.member.Endpoint == r.Endpoint })
+	return r.LastSeen.IsZero() && !given
+}
+
+// awaitsMetrics reports whether a responding member has not been asked for its metrics yet. The caller holds m.mu.
+func (m *model) awaitsMetrics() bool {
+	return slices.ContainsFunc(m.conns, func(c *conn) bool {
+		return c.ok && !c.kine() && m.speaksFor(c) && c.metrics == nil && c.metricsWhy == ""
+	})
+}
+
+// awaitsFirstMetrics reports whether the first snapshot may be waiting for an endpoint's metrics.
+func (m *model) awaitsFirstMetrics(c *conn) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	return !m.polled && c.metrics == nil && c.metricsWhy == ""
+}
