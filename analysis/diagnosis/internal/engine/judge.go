@@ -27,6 +27,7 @@ type judge struct {
 	isCluster bool          // nodes and namespaces are subjects
 
 	found     map[kinds.ObjectName][]*rules.Fault
+	restated  map[kinds.ObjectName]*restatement
 	deadlines map[kinds.ObjectName]time.Time
 	clock     rules.Clock // with the earliest deadline
 
@@ -42,6 +43,7 @@ type judge struct {
 
 func newJudge(h *watchers.Hub, namespace string) *judge {
 	j := &judge{hub: h, isCluster: namespace == "", found: map[kinds.ObjectName][]*rules.Fault{}}
+	j.restated = map[kinds.ObjectName]*restatement{}
 	j.reset()
 
 	return j
@@ -209,6 +211,7 @@ func (j *judge) store(id kinds.ObjectName, now time.Time) {
 		}
 	}
 
+	delete(j.restated, id)
 	if delete(j.found, id); found != nil {
 		j.found[id] = found
 	}

@@ -126,6 +126,26 @@ func (v *Verdicts) withTemplate(f *rules.Fault) *rules.Fault {
 		return f
 	}
 
+	id := f.ObjectName()
+	last := v.judge.restated[id]
+	if last == nil || last.fault != f || last.report != report {
+		last = &restatement{fault: f, report: report, result: restate(f, report)}
+	}
+	if slices.Contains(v.judge.found[id], f) { // it is dropped when that subject is judged again
+		v.judge.restated[id] = last
+	}
+
+	return last.result
+}
+
+// restatement is a stored fault with its template's problems. The list of all faults is put together after every change,
+// and most of them are then the same as before.
+type restatement struct {
+	fault, result *rules.Fault
+	report        *rules.TemplateReport
+}
+
+func restate(f *rules.Fault, report *rules.TemplateReport) *rules.Fault {
 	why, level := f.Reason, f.Severity
 	untold := func(problems []needs.Problem) []needs.Problem {
 		return slices.DeleteFunc(slices.Clone(problems), func(p needs.Problem) bool { return f.Names(p.Object) })

@@ -162,7 +162,7 @@ func (s *scope) wake() {
 
 // take brings the findings up to date, and tells the subscriptions.
 func (s *scope) take(in watchers.Inputs) {
-	const share, longestRest = 50, 5 * time.Second
+	const share, longestRest = 150, 5 * time.Second
 
 	s.judge.take(in, s.keys)
 	s.followUsage()
