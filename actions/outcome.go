@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"fathom/cluster"
+	"fathom/cluster/credentials"
 )
 
 type unsentError struct{ error }
@@ -82,6 +83,9 @@ func OutcomeOf(err error) Outcome {
 }
 
 func judgeAnswer(err error) Verdict {
+	if _, unsent := errors.AsType[*credentials.PluginError](err); unsent {
+		return Verdict{Status: Failed, Message: cluster.Explain(err) + "; " + cluster.LoginNeeded.NextStep()}
+	}
 	if api, ok := AnswerOf(err); ok {
 		return judgeAPI(err, api)
 	}
@@ -108,7 +112,9 @@ func judgeAPI(err error, s metav1.Status) Verdict {
 	case apierrors.IsForbidden(err):
 		v.Status, v.Message = Denied, "denied by the API server: "+err.Error()
 	case apierrors.IsUnauthorized(err):
-		v.Status, v.Message = Denied, "the API server rejected the credentials: "+err.Error()
+		v.Status, v.Message = Denied, "login needed: the API server rejected the credentials: "+err.Error()+"; "+cluster.LoginNeeded.NextStep()
+	case cluster.FailureOf(err) == cluster.Throttled:
+		v.Message = cluster.Explain(err)
 	case apierrors.IsNotFound(err):
 		v.Status, v.Message = Conflict, "Already deleted."
 	case apierrors.IsConflict(err), s.Code == http.StatusPreconditionFailed:

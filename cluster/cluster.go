@@ -6,6 +6,7 @@
 package cluster
 
 import (
+	"context"
 	"io"
 
 	"k8s.io/cli-runtime/pkg/genericclioptions"
@@ -39,6 +40,8 @@ type Options struct {
 	Log io.Writer
 	// Logins keeps the credential plugins of all clusters that share it from opening a login each. It may be nil.
 	Logins *credentials.Gate
+	// LogIn is for a context that is opened on behalf of a command, to log in before the first request. It may be nil.
+	LogIn func(context.Context, ...*Cluster) error
 	// Requests is where every request is written down. It may be nil.
 	Requests guard.Log
 	// OnOverride is called by Open with [Identity.Override], unless that is empty. It may be nil.

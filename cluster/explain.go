@@ -5,13 +5,17 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"io"
 	"net"
+	"net/http"
 	"os"
 	"regexp"
 	"strings"
 	"syscall"
 
+	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	utilnet "k8s.io/apimachinery/pkg/util/net"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc/codes"
@@ -22,7 +26,7 @@ import (
 	"fathom/internal/mask"
 )
 
-// Fault is a class of connection errors.
+// Fault is the cause of a failed request. [FailureOf] groups the causes.
 type Fault uint8
 
 // The classes of errors.
@@ -43,6 +47,10 @@ const (
 	FaultAccount            // etcd rejected the user or password
 	FaultNoAccount          // etcd requires authentication, and no user was given
 	FaultStorage            // the API server answers, but its etcd does not serve it
+	FaultThrottled          // 429
+	FaultNotServed          // 404 or 405
+	FaultServer             // any other 5xx
+	FaultLost               // the connection broke
 )
 
 // advice says what each fault means and what to do about it.
@@ -55,8 +63,9 @@ var advice = map[Fault]string{
 	FaultWrongName:    "the server's certificate does not match the hostname: use one of its SANs, or pass --tls-server-name",
 	FaultClientCert:   "the server rejected the client certificate: check that it is signed by the CA the server trusts, and not expired",
 	FaultNotTLS:       "TLS mismatch between client and server: check the URL scheme (http or https)",
-	FaultUnauthorized: "unauthorized (401): log in again, or check the kubeconfig's user",
+	FaultUnauthorized: "unauthorized (401): " + LoginNeeded.NextStep(),
 	FaultForbidden:    "forbidden (403)",
+	FaultThrottled:    "throttled (429): " + Throttled.NextStep(),
 	FaultStorage:      "the API server is reachable, but etcd is failing",
 	FaultAccount:      "etcd rejected the user or password: check ETCDCTL_USER and ETCDCTL_PASSWORD",
 	FaultNoAccount:    "etcd requires authentication: set ETCDCTL_USER=NAME:PASSWORD. In read-only mode, use a client certificate whose common name is an etcd user",
@@ -129,6 +138,8 @@ func Classify(err error) Fault {
 		return FaultUnauthorized
 	case apierrors.IsForbidden(err) || status.Code(err) == codes.PermissionDenied:
 		return FaultForbidden
+	case apierrors.IsTooManyRequests(err) && !apierrors.HasStatusCause(err, policyv1.DisruptionBudgetCause):
+		return FaultThrottled
 	case errors.As(err, &unknown):
 		return FaultUnknownCA
 	case errors.As(err, &host):
@@ -149,7 +160,21 @@ func Classify(err error) Fault {
 		errors.As(err, &netError) && netError.Timeout() || apierrors.IsTimeout(err) {
 		return FaultTimeout
 	}
+
+	switch {
+	case apierrors.IsNotFound(err), apierrors.IsMethodNotSupported(err):
+		return FaultNotServed
+	case answer != nil && answer.Status().Code >= http.StatusInternalServerError:
+		return FaultServer
+	case isLost(err):
+		return FaultLost
+	}
 	return FaultOther
+}
+
+func isLost(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || utilnet.IsConnectionReset(err) ||
+		utilnet.IsHTTP2ConnectionLost(err) || strings.Contains(err.Error(), "use of closed network connection")
 }
 
 // isFrom reports whether an error is a given error of etcd, however it was wrapped. rpctypes.Error only recognises
@@ -169,13 +194,16 @@ func Explain(err error) string {
 		return ""
 	}
 	if p, ok := errors.AsType[*credentials.PluginError](err); ok { // without the request that needed the plugin
-		return mask.OneLine(p.Error())
+		if p.Running {
+			return "waiting for login: " + mask.OneLine(p.Error())
+		}
+		return string(LoginNeeded) + ": " + mask.OneLine(p.Error())
 	}
 	if a, ok := errors.AsType[*guard.AnswerError](err); ok { // without client-go's addition "please retry"
 		return mask.OneLine(a.Error())
 	}
 	text := request.ReplaceAllString(mask.OneLine(err.Error()), "")
-	if strings.Contains(text, "proxyconnect") {
+	if IsProxyError(err) {
 		return "proxy unreachable (" + root(text) + ")"
 	}
 	f := Classify(err)

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -120,6 +121,29 @@ func (c *Cluster) LoggedInAt() time.Time {
 	}
 
 	return c.kube.login.LoggedInAt()
+}
+
+// HasPlugin reports whether a credential plugin provides the credentials for the API server. It does not block.
+func (c *Cluster) HasPlugin() bool {
+	return c.kube != nil && c.kube.login != nil && c.kube.login.HasPlugin()
+}
+
+// LogIn runs the credential plugin on a terminal, if there is a plugin; see [credentials.Provider.LogIn].
+func (c *Cluster) LogIn(ctx context.Context, on credentials.Terminal) error {
+	if !c.HasPlugin() {
+		return nil
+	}
+
+	return c.kube.login.LogIn(ctx, on)
+}
+
+// AwaitLogin is like LogIn without a terminal.
+func (c *Cluster) AwaitLogin(ctx context.Context) error {
+	if !c.HasPlugin() {
+		return nil
+	}
+
+	return c.kube.login.Await(ctx)
 }
 
 func (k *Kube) close() {

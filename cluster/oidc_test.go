@@ -24,8 +24,8 @@ func TestOIDCProvider(t *testing.T) {
 		"valid":                {first: valid},
 		"refreshed by kubectl": {first: idToken(-time.Hour), afterOpening: valid},
 		"a plain token wins":   {first: idToken(-time.Hour), token: valid},
-		"expired":              {first: idToken(-time.Hour), wantErr: "the OIDC id-token has expired; kubectl refreshes it"},
-		"never logged in":      {wantErr: "the OIDC id-token is missing; kubectl refreshes it"},
+		"expired":              {first: idToken(-time.Hour), wantErr: "login needed: the OIDC id-token has expired; kubectl refreshes it"},
+		"never logged in":      {wantErr: "login needed: the OIDC id-token is missing; kubectl refreshes it"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			cleanEnv(t)

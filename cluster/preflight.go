@@ -129,7 +129,7 @@ func (c *Cluster) probes() []probe {
 // so, but the HTTP client may find the connection closed before it reads that.
 func (k *Kube) knock(ctx context.Context) error {
 	err := k.Probe(ctx)
-	if err == nil || Classify(err) != FaultOther || k.cfg.Proxy != nil {
+	if fault := Classify(err); err == nil || fault != FaultOther && fault != FaultLost || k.cfg.Proxy != nil {
 		return err
 	}
 	cfg, tlsErr := rest.TLSConfigFor(k.Config())

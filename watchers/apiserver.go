@@ -33,10 +33,11 @@ type apiServer struct {
 	beat  *heartbeat
 	heard heard // when the server last sent anything
 
-	line      line
-	scheduler *scheduler
-	refusals  refusals
-	discovery discovery
+	line       line
+	throttling throttling
+	scheduler  *scheduler
+	refusals   refusals
+	discovery  discovery
 }
 
 // newAPIServer prepares the clients without sending anything. The configuration keeps its guard; only the dialer, the
@@ -44,7 +45,7 @@ type apiServer struct {
 // fairness.
 func newAPIServer(h *Hub, cfg *rest.Config) (*apiServer, error) {
 	a := &apiServer{hub: h, scheduler: newScheduler(), refusals: refusals{reviewer: h.opt.Reviewer}}
-	a.beat = &heartbeat{api: a}
+	a.beat = &heartbeat{api: a, wake: make(chan struct{}, 1)}
 	a.line.known = make(chan struct{})
 	c := rest.CopyConfig(cfg)
 	dial := c.Dial
@@ -54,7 +55,9 @@ func newAPIServer(h *Hub, cfg *rest.Config) (*apiServer, error) {
 	a.conns = connrotation.NewDialer(connrotation.DialFunc(batched.Dial(dial)))
 	c.Dial = a.conns.DialContext
 	c.QPS, c.Timeout, c.RateLimiter = -1, 0, nil
-	c.Wrap(func(rt http.RoundTripper) http.RoundTripper { return &tapped{next: rt, line: &a.line} })
+	c.Wrap(func(rt http.RoundTripper) http.RoundTripper {
+		return &tapped{next: rt, line: &a.line, throttling: &a.throttling}
+	})
 	c.WarningHandler = rest.NoWarnings{} // the default handler writes to the screen
 	client, err := h.opt.Client(c)
 	if err != nil {

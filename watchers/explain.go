@@ -4,18 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
+	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	utilnet "k8s.io/apimachinery/pkg/util/net"
 
 	"fathom/cluster"
-	"fathom/cluster/credentials"
 	"fathom/internal/mask"
 )
 
@@ -30,48 +28,45 @@ func Away(err error) bool {
 }
 
 func inWords(err error) string {
-	switch {
-	case errors.Is(err, errHung), errors.Is(err, errStalled), errors.Is(err, errTorn), errors.Is(err, errSilent):
+	if errors.Is(err, errHung) || errors.Is(err, errStalled) || errors.Is(err, errTorn) || errors.Is(err, errSilent) {
 		return err.Error()
-	case cluster.Classify(err) == cluster.FaultStorage:
+	}
+
+	_, untaken := errors.AsType[*cluster.AnswerError](err)
+	fault, failure := cluster.Classify(err), cluster.FailureOf(err)
+
+	switch code := statusCode(err); {
+	case fault == cluster.FaultStorage:
 		return errStorage.Error() + ": " + shorten(err)
-	case apierrors.IsUnauthorized(err):
-		return "401: the API server rejected the credentials (expired?): " + shorten(err)
-	case isDenied(err):
+	case fault == cluster.FaultUnauthorized:
+		return whyRejected + ": " + shorten(err)
+	case failure == cluster.Forbidden:
 		return shorten(err)
-	case apierrors.IsTooManyRequests(err):
+	case failure == cluster.Throttled:
 		return "429: throttled by the API server: " + shorten(err)
 	case isExpired(err):
 		return "410: resourceVersion is too old; relisting"
-	case strings.Contains(err.Error(), "proxyconnect"):
+	case cluster.IsProxyError(err):
 		return "the proxy is unreachable: " + shorten(err)
-	case utilnet.IsConnectionRefused(err):
-		return "API server unreachable; retrying (connection refused)"
-	}
-	if code := statusCode(err); code >= 500 {
+	case code >= http.StatusInternalServerError:
 		return fmt.Sprintf("%d: API server error: %s", code, shorten(err))
-	}
-	_, plugin := errors.AsType[*credentials.PluginError](err)
-	if _, untaken := errors.AsType[*cluster.AnswerError](err); plugin || untaken {
+	case untaken, failure == cluster.LoginNeeded, failure == cluster.Unreachable:
 		return cluster.Explain(err)
-	}
-	switch cluster.Classify(err) {
-	case cluster.FaultUnknownCA, cluster.FaultExpired, cluster.FaultWrongName, cluster.FaultClientCert, cluster.FaultNotTLS, cluster.FaultUnreachable:
-		var ue *url.Error
-		if errors.As(err, &ue) { // without the request
-			err = ue.Err
-		}
-		return cluster.Explain(err)
-	}
-	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || utilnet.IsConnectionReset(err) || utilnet.IsHTTP2ConnectionLost(err) ||
-		strings.Contains(err.Error(), "use of closed network connection") {
+	case fault == cluster.FaultRefused:
+		return "API server unreachable; retrying (connection refused)"
+	case fault == cluster.FaultLost:
 		return "API server unreachable; retrying"
-	}
-	var ne net.Error
-	if errors.As(err, &ne) && ne.Timeout() {
+	case fault == cluster.FaultTimeout && isNetworkTimeout(err):
 		return "the API server is not responding: " + shorten(err)
 	}
 	return shorten(err)
+}
+
+const whyRejected = string(cluster.LoginNeeded) + ": the API server rejected the credentials (401)"
+
+func isNetworkTimeout(err error) bool {
+	ne, ok := errors.AsType[net.Error](err)
+	return ok && ne.Timeout()
 }
 
 // maxWhy limits the part of an error that a server wrote, in bytes. Some proxies send whole HTML pages.

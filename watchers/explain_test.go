@@ -42,7 +42,7 @@ func TestErrorsInOneLine(t *testing.T) {
 		{apierrors.NewServiceUnavailable("apiserver is shutting down"), "503: API server error: apiserver is shutting down"},
 		{apierrors.NewServerTimeout(pods, "list", 1), "500: API server error: "},
 		{apierrors.NewTimeoutError("request did not complete", 1), "504: API server error: "},
-		{apierrors.NewUnauthorized("Unauthorized"), "401: the API server rejected the credentials (expired?): Unauthorized"},
+		{apierrors.NewUnauthorized("Unauthorized"), "login needed: the API server rejected the credentials (401): Unauthorized"},
 		{apierrors.NewForbidden(pods, "", errors.New(`User "eve" cannot list`)), `pods is forbidden: User "eve" cannot list`},
 		{get(x509.UnknownAuthorityError{}), "the server's certificate is not signed by the given CA"},
 		{get(x509.HostnameError{Certificate: &x509.Certificate{DNSNames: []string{"other"}}, Host: "10.0.0.1"}), "the server's certificate does not match the hostname"},

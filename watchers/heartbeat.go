@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptrace"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	utilnet "k8s.io/apimachinery/pkg/util/net"
@@ -23,12 +25,18 @@ var errHung = errors.New("the API server is not responding")
 // errStorage describes an API server that works, except for what it needs etcd for.
 var errStorage = errors.New("the API server is up, but etcd is failing")
 
+// errNoConnection marks a source as stale when nothing accepts or refuses a connection, as without the VPN.
+var errNoConnection = errors.New("API server unreachable; connecting timed out")
+
 // Health is the heartbeat's view of the API server.
 type Health struct {
-	Down   bool          // no heartbeat has been answered for a while
-	Why    string        // why it is down; untrusted text
+	// Failure is empty while the server can be asked. What is shown to users follows from it, never from Down.
+	Failure cluster.Failure
+	Why     string // about the failure; untrusted text
+
+	Down   bool          // no heartbeat has been answered for a while, for whatever reason, so data may be stale
 	Sick   bool          // it is down, but answers: its own health check fails, such as that of its etcd
-	Silent bool          // it is down because it does not answer in time, so it may only be slow
+	Silent bool          // the server or the credential plugin does not answer in time, so it may only be slow
 	LastOK time.Time     // when the last answered heartbeat was sent
 	RTT    time.Duration // round trip of the last answered heartbeat
 
@@ -36,11 +44,26 @@ type Health struct {
 	Rejections int
 }
 
+// Summary says in a few words why the API server cannot be asked, as part of a sentence.
+func (h Health) Summary() string {
+	switch {
+	case h.Failure == cluster.LoginNeeded:
+		return "a login is needed"
+	case h.Failure == cluster.Throttled:
+		return "the API server is throttling requests"
+	case h.Sick:
+		return "the API server is failing"
+	default:
+		return "the API server is unreachable"
+	}
+}
+
 // heartbeat regularly requests /livez from the API server. A stopped process leaves its TCP connections open, and a
 // watch on such a connection looks alive for minutes; only a request with its own deadline detects it. The heartbeat
 // shares the connections of the watches, so that it tests them.
 type heartbeat struct {
-	api *apiServer
+	api  *apiServer
+	wake chan struct{}
 
 	mu  sync.Mutex
 	cur Health
@@ -74,10 +97,16 @@ func (b *heartbeat) run(ctx context.Context) {
 			// Something else has arrived on the same connection, so the server is not down: a long list is holding up a
 			// slow line, or the server is slow.
 			next, rotated = Health{LastOK: sent, RTT: prev.RTT}, time.Now()
-		case silent > 2*opt.Beat+opt.BeatTimeout/3:
-			next.Down = true
-			next.Silent = errors.Is(err, context.DeadlineExceeded)
+		case silent > 2*opt.Beat+opt.BeatTimeout/3, cluster.Classify(err) == cluster.FaultPlugin:
+			next.Down, next.Failure = true, cluster.Down
+			next.Silent = errors.Is(err, context.DeadlineExceeded) || isPluginRunning(err)
 			next.Why, next.Sick = b.why(ctx, err, silent)
+			if failure := failureOf(err); !next.Sick && (failure == cluster.LoginNeeded || failure == cluster.Unreachable) {
+				next.Failure = failure
+			}
+		}
+		if !next.Down {
+			next.Failure, next.Why = b.refusal(next.Rejections)
 		}
 		b.mu.Lock()
 		b.cur = next
@@ -88,12 +117,12 @@ func (b *heartbeat) run(ctx context.Context) {
 				src.again() // its list waits for etcd, and the cache can answer
 			}
 		}
-		if prev.Down && !next.Down {
+		if loggedIn := prev.Failure == cluster.LoginNeeded && next.Failure != cluster.LoginNeeded; loggedIn || prev.Down && !next.Down {
 			b.api.hub.Kick()
 		}
 		// If the other end disappeared without closing the connection, requests on it would hang for a long time. Use
 		// new ones.
-		if next.Down && time.Since(rotated) > 10*opt.Beat && !utilnet.IsConnectionRefused(err) {
+		if next.Down && next.Failure != cluster.LoginNeeded && time.Since(rotated) > 10*opt.Beat && !utilnet.IsConnectionRefused(err) {
 			b.api.conns.CloseAll()
 			rotated = time.Now()
 		}
@@ -101,13 +130,38 @@ func (b *heartbeat) run(ctx context.Context) {
 		if err != nil {
 			wait /= 2
 		}
-		run.Sleep(ctx, wait, nil)
+		run.Sleep(ctx, wait, b.wake)
 
 		if err == nil && b.waitWhilePaused(ctx) {
 			started = time.Now()
 			rotated = started
 		}
 	}
+}
+
+// refusal says why a server that answers does not serve requests, if that is so.
+func (b *heartbeat) refusal(rejections int) (_ cluster.Failure, why string) {
+	switch {
+	case rejections > 1:
+		return cluster.LoginNeeded, whyRejected
+	case b.api.throttling.isActive():
+		return cluster.Throttled, "throttled by the API server (429)"
+	default:
+		return "", ""
+	}
+}
+
+func failureOf(err error) cluster.Failure {
+	if errors.Is(err, errNoConnection) {
+		return cluster.Unreachable
+	}
+
+	return cluster.FailureOf(err)
+}
+
+func isPluginRunning(err error) bool {
+	plugin, ok := errors.AsType[*credentials.PluginError](err)
+	return ok && plugin.Running
 }
 
 // waitWhilePaused reports whether the hub was paused. The health is then unknown, as before the first heartbeat.
@@ -132,6 +186,14 @@ func (b *heartbeat) waitWhilePaused(ctx context.Context) bool {
 func (b *heartbeat) ask(ctx context.Context, path string, timeout time.Duration) (refusal int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
+	var connecting, connected atomic.Bool
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		DNSStart:     func(httptrace.DNSStartInfo) { connecting.Store(true) },
+		ConnectStart: func(_, _ string) { connecting.Store(true) },
+		ConnectDone:  func(_, _ string, err error) { connected.CompareAndSwap(false, err == nil) },
+	})
+
 	body, err := b.api.raw.Get().AbsPath(path).MaxRetries(0).Stream(ctx)
 	if body != nil {
 		defer body.Close()
@@ -140,12 +202,18 @@ func (b *heartbeat) ask(ctx context.Context, path string, timeout time.Duration)
 	if code := statusCode(err); code != 0 && code < http.StatusInternalServerError {
 		return int(code), nil
 	}
+	if errors.Is(err, context.DeadlineExceeded) && connecting.Load() && !connected.Load() {
+		return 0, fmt.Errorf("%w: %w", errNoConnection, err)
+	}
 	return 0, err
 }
 
 // why distinguishes an API server that hangs from one that answers, but whose etcd fails. silent is for how long it has not answered.
 func (b *heartbeat) why(ctx context.Context, err error, silent time.Duration) (why string, answers bool) {
-	if _, unsent := errors.AsType[*credentials.PluginError](err); unsent || utilnet.IsConnectionRefused(err) {
+	if errors.Is(err, errNoConnection) {
+		return fmt.Sprintf("%v (for %s)", errNoConnection, figure.Age(silent)), false
+	}
+	if cluster.FailureOf(err) == cluster.LoginNeeded || utilnet.IsConnectionRefused(err) {
 		return Explain(err), false
 	}
 	if _, failed := b.ask(ctx, "/livez/ping", b.api.hub.opt.BeatTimeout/3); failed == nil {

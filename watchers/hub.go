@@ -76,6 +76,13 @@ func (h *Hub) StartHeartbeat() {
 	}
 }
 
+// BeatNow sends the next heartbeat without waiting for it to be due.
+func (h *Hub) BeatNow() {
+	if h.api != nil {
+		run.Wake(h.api.beat.wake)
+	}
+}
+
 // Pause suspends the heartbeat, and tells others who poll to do the same. Sources and reads still work. During an
 // outage the heartbeat continues, because the fallback to etcd depends on it.
 func (h *Hub) Pause() {

@@ -61,13 +61,17 @@ func (t *tap) last() time.Time { return epoch.Add(time.Duration(t.heard.Load()))
 
 // tapped is the transport to an API server.
 type tapped struct {
-	next http.RoundTripper
-	line *line
+	next       http.RoundTripper
+	line       *line
+	throttling *throttling
 }
 
 // RoundTrip implements http.RoundTripper.
 func (r *tapped) RoundTrip(req *http.Request) (*http.Response, error) {
 	res, err := r.next.RoundTrip(r.line.measured(req))
+	if err == nil {
+		r.throttling.observe(req, res)
+	}
 	t, ok := req.Context().Value(tapKey{}).(*tap)
 	if err != nil || !ok {
 		return res, err

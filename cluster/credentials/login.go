@@ -98,8 +98,12 @@ func queuedBehind(blocker *pluginRun) string {
 
 // stopReason says why the context of a run has ended.
 func stopReason(ctx context.Context) string {
-	if cause := context.Cause(ctx); errors.Is(cause, errReplaced) {
+	switch cause := context.Cause(ctx); {
+	case errors.Is(cause, errReplaced), errors.Is(cause, errSuperseded):
 		return cause.Error()
+	case errors.Is(cause, context.Canceled):
+		return "fathom exited"
+	default:
+		return "the command ended: " + cause.Error()
 	}
-	return "fathom exited"
 }

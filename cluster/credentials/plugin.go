@@ -32,9 +32,9 @@ import (
 //
 // Client-go can run credential plugins too, but that does not work for a program that polls. It runs a failing plugin
 // again for each request, which locks accounts and opens browser tabs. Requests wait for a plugin that hangs, whatever
-// their own deadline is. And the plugin writes to the terminal. Here, all waiting requests share one run, and each
+// their own deadline is. And the plugin writes over the screen. Here, all waiting requests share one run, and each
 // waits only as long as its context allows. After a failure, the plugin is not run again for a while, and that time
-// grows. Close ends a run.
+// grows. Only [Provider.LogIn] gives it a terminal. Close ends a run.
 type Provider struct {
 	log    io.Writer
 	conns  *connrotation.ConnectionTracker // connections that may have been opened with a certificate
@@ -52,10 +52,11 @@ type Provider struct {
 	renewedAt  atomic.Pointer[time.Time] // when they were last requested
 	pending    atomic.Pointer[pluginRun] // the unfinished run, for Login, which must not take mu
 	loggedInAt atomic.Pointer[time.Time]
+	hasPlugin  atomic.Bool // conf is set
 
 	mu     sync.Mutex               // held while files are read, so never lock it in the UI goroutine
 	conf   *clientcmdapi.ExecConfig // nil if the credentials are in the kubeconfig
-	info   string                   // KUBERNETES_EXEC_INFO
+	info   string                   // spec.cluster of KUBERNETES_EXEC_INFO, as JSON; may be empty
 	again  bool                     // the next request must read the kubeconfig again
 	cur    *pluginCreds
 	run    *pluginRun    // the current run, if any
@@ -90,7 +91,12 @@ type PluginError struct {
 	Plugin  string // its name; empty for an auth-provider
 	Why     string
 	Running bool // it is still running, or hangs
+
+	cancelled bool
 }
+
+// Is matches [ErrCancelled].
+func (e *PluginError) Is(target error) bool { return e.cancelled && target == ErrCancelled }
 
 // Error implements error.
 func (e *PluginError) Error() string {
@@ -154,11 +160,12 @@ func (p *Provider) take(cfg *rest.Config) (bool, error) {
 	case conf == nil:
 		return false, nil
 	}
-	info, err := execInfo(cfg)
+	info, err := clusterInfo(cfg)
 	if err != nil {
 		return false, fmt.Errorf("credential plugin %s: %w", filepath.Base(conf.Command), err)
 	}
 	p.conf, p.info = conf, info
+	p.hasPlugin.Store(true)
 	return true, nil
 }
 
@@ -201,6 +208,7 @@ func (p *Provider) reread() {
 		run.cancel(errReplaced) // or its successor would wait for it at the gate
 	}
 	p.conf, p.info, p.run, p.failed = fresh.conf, fresh.info, nil, nil
+	p.hasPlugin.Store(p.conf != nil)
 	p.pause, p.retry = 0, time.Time{} // they were for the old credentials
 	p.replace(fresh.cur)
 }
@@ -239,16 +247,21 @@ func (p *Provider) Close() {
 	p.runs.Wait()
 }
 
-// get returns credentials. It runs the plugin if there are none that the API server might accept, and waits as long as
-// ctx allows. Unless it returns an error, the credentials are not nil.
-func (p *Provider) get(ctx context.Context) (*pluginCreds, error) {
-	p.mu.Lock()
+// applyRenewal carries out a pending [Provider.Renew]. The caller holds the lock.
+func (p *Provider) applyRenewal() {
 	if p.renewed.Swap(false) {
 		p.again, p.pause, p.retry = true, 0, time.Time{}
 	}
 	if p.again {
 		p.reread()
 	}
+}
+
+// get returns credentials. It runs the plugin if there are none that the API server might accept, and waits as long as
+// ctx allows. Unless it returns an error, the credentials are not nil.
+func (p *Provider) get(ctx context.Context) (*pluginCreds, error) {
+	p.mu.Lock()
+	p.applyRenewal()
 	if err := p.checkIDToken(); err != nil {
 		p.mu.Unlock()
 		return nil, err
@@ -266,30 +279,41 @@ func (p *Provider) get(ctx context.Context) (*pluginCreds, error) {
 		return nil, p.failed
 	}
 	if p.run == nil {
-		p.start()
+		p.start(nil, nil)
 	}
 	r := p.run
 	p.mu.Unlock()
 	select {
 	case <-r.done:
+		if r.superseded.Load() {
+			return p.get(ctx)
+		}
 		return r.got, r.err
 	case <-ctx.Done():
 		return nil, &PluginError{Plugin: r.name(), Why: r.waiting(), Running: true}
 	}
 }
 
-// start starts a run. The caller holds the lock.
-func (p *Provider) start() {
-	r := &pluginRun{conf: p.conf, info: p.info, done: make(chan struct{}), began: time.Now()}
+// start starts a run, after it has ended the one that it replaces. Both arguments may be nil. The caller holds the lock.
+func (p *Provider) start(on *Terminal, replaced *pluginRun) *pluginRun {
+	ctx, cancel := context.WithCancelCause(p.ctx)
+	r := &pluginRun{conf: p.conf, info: p.info, terminal: on, cancel: cancel, done: make(chan struct{}), began: time.Now()}
 	p.run = r
 	if p.ctx.Err() != nil {
 		r.err = &PluginError{Plugin: r.name(), Why: "was not started: fathom is shutting down"}
 		close(r.done)
-		return
+		return r
 	}
 
-	ctx, cancel := context.WithCancelCause(p.ctx)
-	r.cancel = cancel
+	gate := p.Gate
+	if on != nil { // the user has asked for it, and there is only one terminal
+		gate = nil
+	}
+	if replaced != nil {
+		replaced.superseded.Store(true)
+		replaced.cancel(errSuperseded)
+	}
+
 	r.context = safe.String(p.Context)
 	r.shownName = safe.String(r.name())
 	if at := p.renewedAt.Load(); at != nil {
@@ -300,10 +324,13 @@ func (p *Provider) start() {
 	p.runs.Go(func() {
 		defer close(r.done)
 		defer cancel(nil)
-		r.got, r.err = p.Gate.execute(ctx, r, func() (*pluginCreds, error) { return r.exec(ctx, p.log) })
+		if replaced != nil {
+			<-replaced.done // it may hold the port for the browser's callback
+		}
+		r.got, r.err = gate.execute(ctx, r, func() (*pluginCreds, error) { return r.exec(ctx, p.log) })
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		if p.run != r { // the kubeconfig has named another plugin meanwhile
+		if p.run != r { // it was superseded, or the kubeconfig has named another plugin
 			return
 		}
 		if r.err == nil && time.Since(r.began) >= loginAfter {
@@ -314,15 +341,24 @@ func (p *Provider) start() {
 		if _, held := errors.AsType[heldError](r.err); held {
 			return // the gate keeps the pause, and ends it early if another cluster logs in
 		}
+		if errors.Is(r.err, ErrCancelled) {
+			p.retry = time.Now().Add(untilRenewed)
+			return
+		}
 		if r.err != nil {
 			p.back()
 			return
+		}
+		if on != nil {
+			p.pause, p.retry = 0, time.Time{}
 		}
 		if r.got.expired() { // the clocks differ, or the plugin has a stale cache; it would return the same again
 			p.back()
 		}
 		p.replace(r.got)
 	})
+
+	return r
 }
 
 // back postpones the next run. The caller holds the lock.

@@ -31,20 +31,22 @@ import (
 // pluginRun is one run of a credential plugin.
 type pluginRun struct {
 	conf  *clientcmdapi.ExecConfig
-	info  string // KUBERNETES_EXEC_INFO
+	info  string // see clusterInfo
 	began time.Time
 	said  said          // from its standard error
 	done  chan struct{} // closed when got and err are set
 	got   *pluginCreds
 	err   error
 
+	terminal  *Terminal // nil for a silent run
 	cancel    context.CancelCauseFunc
 	context   safe.Text // the kubeconfig context that it runs for
 	shownName safe.Text // the plugin's name, masked in advance
 	renewedAt time.Time // failures before this time do not hold it at the gate
 
-	blocker atomic.Pointer[pluginRun] // the run that it waits for at the gate, if any
-	prompt  atomic.Pointer[string]    // the end of its standard error, masked
+	superseded atomic.Bool               // its requests wait for another run instead
+	blocker    atomic.Pointer[pluginRun] // the run that it waits for at the gate, if any
+	prompt     atomic.Pointer[string]    // the end of its standard error, masked
 }
 
 // pluginPatience is how long a run may take. The user may have to log in, in a browser.
@@ -53,31 +55,43 @@ const pluginPatience = 5 * time.Minute
 // maxAnswer is the maximum size of a plugin's output, in bytes. Certificates need some thousand.
 const maxAnswer = 1 << 20
 
-// execInfo returns the input for a plugin in KUBERNETES_EXEC_INFO (KEP-541). The versions v1 and v1beta1 have the same
-// fields.
-func execInfo(cfg *rest.Config) (string, error) {
-	type object = map[string]any
-	spec := object{"interactive": false} // fathom uses the terminal
-	if cfg.ExecProvider.ProvideClusterInfo {
-		c, err := rest.ConfigToExecCluster(cfg)
-		if err != nil {
+// clusterInfo returns what the plugin is told about the cluster, as JSON, or "" without provideClusterInfo.
+func clusterInfo(cfg *rest.Config) (string, error) {
+	if !cfg.ExecProvider.ProvideClusterInfo {
+		return "", nil
+	}
+
+	c, err := rest.ConfigToExecCluster(cfg)
+	if err != nil {
+		return "", err
+	}
+	about := clientauthentication.Cluster{
+		Server: c.Server, TLSServerName: c.TLSServerName, InsecureSkipTLSVerify: c.InsecureSkipTLSVerify,
+		CertificateAuthorityData: c.CertificateAuthorityData, ProxyURL: c.ProxyURL, DisableCompression: c.DisableCompression,
+	}
+	if c.Config != nil {
+		if about.Config.Raw, err = json.Marshal(c.Config); err != nil {
 			return "", err
 		}
-		about := clientauthentication.Cluster{
-			Server: c.Server, TLSServerName: c.TLSServerName, InsecureSkipTLSVerify: c.InsecureSkipTLSVerify,
-			CertificateAuthorityData: c.CertificateAuthorityData, ProxyURL: c.ProxyURL, DisableCompression: c.DisableCompression,
-		}
-		if c.Config != nil {
-			raw, err := json.Marshal(c.Config)
-			if err != nil {
-				return "", err
-			}
-			about.Config.Raw = raw
-		}
-		spec["cluster"] = about
 	}
-	b, err := json.Marshal(object{"kind": "ExecCredential", "apiVersion": cfg.ExecProvider.APIVersion, "spec": spec})
+
+	b, err := json.Marshal(about)
 	return string(b), err
+}
+
+// execInfo returns the plugin's input in KUBERNETES_EXEC_INFO (KEP-541). The versions v1 and v1beta1 have the same fields.
+func (r *pluginRun) execInfo() string {
+	type spec struct {
+		Cluster     json.RawMessage `json:"cluster,omitempty"`
+		Interactive bool            `json:"interactive"`
+	}
+
+	b, _ := json.Marshal(struct { // clusterInfo has encoded the only part that can fail
+		Kind       string `json:"kind"`
+		APIVersion string `json:"apiVersion"`
+		Spec       spec   `json:"spec"`
+	}{"ExecCredential", r.conf.APIVersion, spec{json.RawMessage(r.info), r.isInteractive()}})
+	return string(b)
 }
 
 // name returns the plugin's name without its folder.
@@ -90,36 +104,30 @@ func (r *pluginRun) exec(owner context.Context, log io.Writer) (*pluginCreds, er
 		fmt.Fprintf(log, "%s %s\n%s", time.Now().UTC().Format(time.RFC3339), safe.String(e.Error()), r.said.all())
 		return e
 	}
-	if r.conf.InteractiveMode == clientcmdapi.AlwaysExecInteractiveMode {
-		return nil, fail("requires an interactive terminal. Log in with kubectl first. If the plugin then works without " +
-			"a terminal, set interactiveMode: IfAvailable in the kubeconfig")
+	if r.conf.InteractiveMode == clientcmdapi.AlwaysExecInteractiveMode && !r.isInteractive() {
+		return nil, fail("requires a terminal on standard input (interactiveMode: Always)")
 	}
 	if err := allowedPlugin(r.conf.Command); err != nil {
 		return nil, fail("was not started: %v", err)
 	}
 	ctx, cancel := context.WithTimeout(owner, pluginPatience)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, r.conf.Command, r.conf.Args...)
-	// With GPG_TTY, gpg would ask for a password in the middle of the screen.
-	cmd.Env = slices.DeleteFunc(os.Environ(), func(kv string) bool { return strings.HasPrefix(kv, "GPG_TTY=") })
-	for _, e := range r.conf.Env {
-		cmd.Env = append(cmd.Env, e.Name+"="+e.Value)
-	}
-	cmd.Env = append(cmd.Env, "KUBERNETES_EXEC_INFO="+r.info)
 	answer := &pluginAnswer{max: maxAnswer}
-	cmd.Stdout, cmd.Stderr = answer, &r.said
-	// In its own session, the plugin cannot open our terminal as /dev/tty, and can be ended together with its children.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }
+	cmd := exec.CommandContext(ctx, r.conf.Command, r.conf.Args...)
+	cmd.Stdout = answer
 	cmd.WaitDelay = 200 * time.Millisecond // also ends the wait for a child that keeps our pipe open
-	stopFollowing := r.followPrompt(ctx)
-	err := cmd.Run()
-	stopFollowing()
-	if ctx.Err() != nil && cmd.Process != nil {
-		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
+
+	var err error
+	if r.terminal != nil {
+		err = r.runOnTerminal(cmd)
+	} else {
+		err = r.runSilently(ctx, cmd)
 	}
+
 	var exit *exec.ExitError
 	switch {
+	case errors.Is(context.Cause(owner), ErrCancelled), r.terminal != nil && wasInterrupted(err):
+		return nil, &PluginError{Plugin: r.name(), Why: "was cancelled", cancelled: true}
 	case owner.Err() != nil:
 		return nil, fail("was stopped because %s", stopReason(owner))
 	case ctx.Err() != nil:
@@ -142,6 +150,55 @@ func (r *pluginRun) exec(owner context.Context, log io.Writer) (*pluginCreds, er
 		return nil, fail("returned invalid output: %v%s", err, r.said.quote())
 	}
 	return c, nil
+}
+
+// environ returns the plugin's environment, which is based on ours.
+func (r *pluginRun) environ(ours []string) []string {
+	for _, e := range r.conf.Env {
+		ours = append(ours, e.Name+"="+e.Value)
+	}
+
+	return append(ours, "KUBERNETES_EXEC_INFO="+r.execInfo())
+}
+
+func (r *pluginRun) runSilently(ctx context.Context, cmd *exec.Cmd) error {
+	// With GPG_TTY, gpg would ask for a password in the middle of the screen.
+	cmd.Env = r.environ(slices.DeleteFunc(os.Environ(), func(kv string) bool { return strings.HasPrefix(kv, "GPG_TTY=") }))
+	cmd.Stderr = &r.said
+	// In its own session, the plugin cannot open our terminal as /dev/tty, and can be ended together with its children.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }
+
+	defer r.followPrompt(ctx)()
+	err := cmd.Run()
+	if ctx.Err() != nil && cmd.Process != nil {
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
+	}
+	return err
+}
+
+// runOnTerminal leaves the plugin in our process group, so that it can read /dev/tty and gets Ctrl-C.
+func (r *pluginRun) runOnTerminal(cmd *exec.Cmd) error {
+	cmd.Env = r.environ(os.Environ())
+	cmd.Stderr = r.terminal.Out
+	if r.isInteractive() {
+		cmd.Stdin = r.terminal.In
+	}
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+
+	defer r.terminal.saveModes()()
+	return cmd.Run()
+}
+
+// wasInterrupted reports whether Ctrl-C has ended a process. One that handles it exits with the shell's code for that.
+func wasInterrupted(err error) bool {
+	exit, ok := errors.AsType[*exec.ExitError](err)
+	if !ok {
+		return false
+	}
+
+	status, _ := exit.Sys().(syscall.WaitStatus)
+	return status.Signaled() && status.Signal() == syscall.SIGINT || exit.ExitCode() == 128+int(syscall.SIGINT)
 }
 
 // parseCredentials parses a plugin's output. Its errors do not quote the output, which contains secrets.

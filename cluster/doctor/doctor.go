@@ -39,6 +39,11 @@ type KubeReport struct {
 	Resources int             `json:"resources"`
 	Partial   []string        `json:"partial,omitempty"` // groups that could not be discovered
 	Error     string          `json:"error,omitempty"`
+	Failure   cluster.Failure `json:"failure,omitempty"` // the class of Error
+}
+
+func (k *KubeReport) fail(err error) {
+	k.Error, k.Failure = cluster.Explain(err), cluster.FailureOf(err)
 }
 
 // EtcdReport describes etcd.

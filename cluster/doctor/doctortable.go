@@ -92,9 +92,13 @@ func (r Report) sections() []section {
 func (k *KubeReport) section() section {
 	s := section{rows: [][]string{{"API SERVER", "FROM", "STATE", "LATENCY", "VERSION", "RESOURCES"}}}
 	if k.Reachable {
-		s.row(k.Server, k.Source, "reachable", latency(k.LatencyMS), cmp.Or(k.Version, "unknown"), fmt.Sprint(k.Resources))
+		state := "reachable"
+		if k.Failure == cluster.LoginNeeded || k.Failure == cluster.Throttled {
+			state = string(k.Failure)
+		}
+		s.row(k.Server, k.Source, state, latency(k.LatencyMS), cmp.Or(k.Version, "unknown"), fmt.Sprint(k.Resources))
 	} else {
-		s.row(k.Server, k.Source, "unreachable")
+		s.row(k.Server, k.Source, string(cmp.Or(k.Failure, cluster.Unreachable)))
 	}
 	failing := func(what string, checks []cluster.Check) {
 		for _, c := range checks {

@@ -63,7 +63,7 @@ func (d *doctor) kube(ctx context.Context) {
 	err := d.greet(ctx, k)
 	r.LatencyMS = milliseconds(time.Since(began))
 	if err != nil {
-		r.Error = cluster.Explain(err)
+		r.fail(err)
 		if p := own.Problem(time.Now()); p != "" {
 			r.Error = p
 		}
@@ -74,14 +74,14 @@ func (d *doctor) kube(ctx context.Context) {
 	if v, err := k.ServerVersion(ctx); err == nil {
 		r.Version = v.GitVersion
 	} else {
-		r.Error = cluster.Explain(err)
+		r.fail(err)
 	}
 	if live, ready, err := k.Checks(ctx); err == nil {
 		r.Livez, r.Readyz = live, ready
 	}
 	res, err := k.Resources(ctx)
 	if err != nil {
-		r.Error = cluster.Explain(err)
+		r.fail(err)
 		return
 	}
 	r.Resources = len(res.List)

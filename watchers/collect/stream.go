@@ -72,6 +72,8 @@ func Explain(err error) string {
 		return "forbidden"
 	case err == errSuspended, err == errRestored, err == errReplaced, err == errUnstable, err == errNoResponse:
 		return err.Error()
+	case cluster.FailureOf(err) == cluster.LoginNeeded:
+		return string(cluster.LoginNeeded)
 	case watchers.Away(err), errors.Is(err, context.DeadlineExceeded):
 		return "API server unreachable"
 	default:

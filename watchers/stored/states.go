@@ -224,6 +224,9 @@ func (ch *Chooser) context(ctx context.Context, name string) (opened, error) {
 	if err != nil {
 		return opened{}, err
 	}
+	if o.LogIn != nil {
+		_ = o.LogIn(ctx, c) // Reach reports a failure
+	}
 	ctx, cancel := context.WithTimeout(ctx, reachWithin)
 	defer cancel()
 	var h *watchers.Hub

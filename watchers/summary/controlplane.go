@@ -26,12 +26,13 @@ import (
 
 // Probe is the result of querying one verbose health endpoint.
 type Probe struct {
-	OK     bool
-	Code   int             // HTTP status; 0 if there was no answer, or none yet (At is zero)
-	Err    string          // why it is not OK; untrusted text
-	RTT    time.Duration   // how long the answer took
-	At     time.Time       // when the request was sent
-	Checks []cluster.Check // from the last answer that contained any
+	OK      bool
+	Code    int             // HTTP status; 0 if there was no answer, or none yet (At is zero)
+	Err     string          // why it is not OK; untrusted text
+	Failure cluster.Failure // the class of Err
+	RTT     time.Duration   // how long the answer took
+	At      time.Time       // when the request was sent
+	Checks  []cluster.Check // from the last answer that contained any
 }
 
 // Lease is the leader election lease of a control-plane component, in kube-system.
@@ -217,7 +218,7 @@ func (c *ControlPlane) probe(ctx context.Context, path string) Probe {
 	res.StatusCode(&p.Code)
 	p.RTT = time.Since(p.At)
 	p.Checks = cluster.ParseChecks(string(body))
-	p.OK = err == nil
+	p.OK, p.Failure = err == nil, cluster.FailureOf(err)
 	switch {
 	case err == nil:
 	case errors.Is(err, context.DeadlineExceeded):
