@@ -55,7 +55,7 @@ func globalKeys() []globalKey {
 		{"global.shorter", "shift+up", "make the pane shorter", func(m *Model) tea.Cmd { return m.resize(split.Stacked, -1) }},
 		{pinIntent, "#", "pin or unpin the linked panes", only((*Model).togglePin)},
 		{tabIntent, `\`, "dashboard: faults, apps or pods", (*Model).cycleTab},
-		{"global.refresh", "ctrl+r", "reconnect and refresh", (*Model).refresh},
+		{refreshIntent, "ctrl+r", "reconnect and refresh, or log in", (*Model).refreshOrLogIn},
 		{"global.source", "ctrl+o", "switch source: etcd or API server", func(*Model) tea.Cmd {
 			return func() tea.Msg { return pane.CommandMsg{Line: "source.fathom other"} }
 		}},
@@ -139,13 +139,19 @@ func (m *Model) suspend() tea.Cmd {
 // refresh makes every source retry, and the focused pane read its data again.
 func (m *Model) refresh() tea.Cmd {
 	m.source().Refresh()
-	m.focusedSlot().preview.version = "" // reload the preview too
-	if r, ok := m.pane().(pane.Refresher); ok {
-		if cmd := r.Refresh(); cmd != nil {
-			return cmd
-		}
+	if cmd := m.refreshPane(); cmd != nil {
+		return cmd
 	}
 	m.Say(pane.ToastMsg{Text: safe.Lit("reconnecting")})
+	return nil
+}
+
+func (m *Model) refreshPane() tea.Cmd {
+	m.focusedSlot().preview.version = "" // reload the preview too
+	if r, ok := m.pane().(pane.Refresher); ok {
+		return r.Refresh()
+	}
+
 	return nil
 }
 

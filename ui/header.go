@@ -14,6 +14,7 @@ import (
 // drawHeader draws the first line, which says which cluster this is. It is always visible.
 func (m *Model) drawHeader(a draw.Area) {
 	id := m.source().Identity()
+	id.Health = m.withLoginKey(id)
 	left := []draw.Span{{Text: safe.Lit("fathom "), Style: theme.Title}}
 	if id.ReadOnly {
 		left = append(left, draw.Span{Text: safe.Lit("READ-ONLY"), Style: theme.Safe}, draw.Span{Text: safe.Lit(" ")})

@@ -80,6 +80,8 @@ type Model struct {
 	waiting  *pane.WaitMsg     // what the user is waiting for after a key; nil if nothing
 	asked    uint64            // counter for the questions of dialogs
 
+	loggingIn bool // a credential plugin has the terminal, or is about to
+
 	ticker uint64 // the current chain of ticks; older ones end
 	quiet  int    // ticks since anything happened
 
@@ -286,6 +288,8 @@ func (m *Model) update(from binding, msg tea.Msg) tea.Cmd {
 		m.refuse(msg.to, msg.why.String())
 	case pane.GoneMsg:
 		return m.gone(from.namespaceOwner(), msg)
+	case pane.LoggedInMsg:
+		return m.loggedIn(msg)
 	case retryMsg:
 		return m.retry(msg)
 	case pane.NamespaceMsg:

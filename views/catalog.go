@@ -124,7 +124,7 @@ func (c *Catalog) discover(ctx context.Context) {
 		if r, err := c.env.Hub.Resources(ctx); err == nil {
 			c.resources.Store(r)
 			next = 3 * time.Minute
-		} else {
+		} else if ctx.Err() == nil { // the end of a command must not replace the cause
 			c.failure.Store(&err)
 		}
 		discovered()
@@ -142,6 +142,9 @@ func (c *Catalog) WaitForResources(ctx context.Context) error {
 		}
 		select {
 		case <-ctx.Done():
+			if cause := c.DiscoveryFailure(); cause != "" {
+				return errors.New("API discovery failed: " + cause)
+			}
 			return fmt.Errorf("API discovery did not complete: %w", ctx.Err())
 		case <-t.C:
 		}
@@ -232,9 +235,9 @@ func (c *Catalog) resourceView(name string) (string, error) {
 			return "", fmt.Errorf("%q is not a view, and listing resources requires an API server; try :overview, :members or :keys", name)
 		}
 		if v := c.find(name); v != nil && !v.Object && !slices.Contains(v.Taken, name) {
-			return "", c.undiscovered(fmt.Sprintf("cannot resolve %q: API discovery has not completed. Try again in a moment, or type %s for the built-in view", name, c.spelled(name)))
+			return "", c.undiscovered(fmt.Sprintf("cannot resolve %q", name), "type "+c.spelled(name)+" for the built-in view")
 		}
-		return "", c.undiscovered(fmt.Sprintf("cannot resolve %q: API discovery has not completed; try again in a moment", name))
+		return "", c.undiscovered(fmt.Sprintf("cannot resolve %q", name), "")
 	}
 	res, ok := rs.Lookup(name)
 	if !ok {
@@ -255,11 +258,31 @@ func (c *Catalog) resourceView(name string) (string, error) {
 }
 
 // undiscovered implements [Env.Undiscovered].
-func (c *Catalog) undiscovered(msg string) error {
+func (c *Catalog) undiscovered(subject, instead string) error {
+	msg := subject + ": API discovery has not completed; try again in a moment"
+	if cause := c.DiscoveryFailure(); cause != "" {
+		msg = subject + ": API discovery failed: " + cause
+	}
+	if instead != "" {
+		msg += "; or " + instead
+	}
+
 	if c.env.Hub == nil || c.failure.Load() != nil {
 		return errors.New(msg)
 	}
 	return &pane.UnknownError{Msg: msg, Ask: c.AwaitDiscovery}
+}
+
+// DiscoveryFailure says why the cluster's resources are not known, as untrusted text. It is empty if waiting may help.
+func (c *Catalog) DiscoveryFailure() string {
+	if c.env.Hub == nil || c.resources.Load() != nil {
+		return ""
+	}
+	if failure := c.failure.Load(); failure != nil {
+		return cluster.Explain(*failure)
+	}
+
+	return c.env.Hub.Health().Why // its request may still wait for the server or the credential plugin
 }
 
 // askTimeout is how long to wait for discovery after an unknown name was typed.
@@ -306,6 +329,7 @@ func (c *Catalog) Refresh() {
 	c.env.Cluster.Renew()
 	c.env.Cluster.RecognizeAgain()
 	if c.env.Hub != nil {
+		c.env.Hub.BeatNow()
 		c.env.Hub.Kick()
 	}
 	run.Wake(c.again)

@@ -36,6 +36,9 @@ import (
 
 // Process is what belongs to a running fathom, and is the same for all clusters that it has open.
 type Process struct {
+	// LogIn lends the terminal to the credential plugins of some clusters, and returns an outcome for each. It may be nil.
+	LogIn func([]*cluster.Cluster) []error
+
 	Theme   *theme.Theme
 	Now     func() time.Time
 	Journal *journal.Journal // of the changes to all clusters
@@ -98,7 +101,8 @@ type Env struct {
 	ViewOf func(word string) string
 	// Undiscovered returns the error for a command that needs discovery before that has answered. The screen then waits for it, and runs
 	// the command again. The catalog sets it.
-	Undiscovered func(msg string) error
+	// subject begins the message. instead, which may be empty, is what works without discovery.
+	Undiscovered func(subject, instead string) error
 	// Probe lets an Arg, which must not block, ask the cluster whether a claim holds. Until check has run, it returns an
 	// error that makes the caller run it and resolve the command again. The catalog sets it.
 	Probe func(claim string, check func(context.Context) bool) (bool, error)

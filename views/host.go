@@ -52,7 +52,7 @@ func (e *Env) hostNews() string {
 	if causes := e.Causes(); len(causes) > 0 && causes[0].Down() && !e.Host.Attended() {
 		return "A component on this node is down: see :host"
 	}
-	if r := e.host(); r != nil && r.NeedsRoot() && e.Hub != nil && e.Hub.APIHealth().Down {
+	if r := e.host(); r != nil && r.NeedsRoot() && e.Hub != nil && e.Hub.APIHealth().Down && !e.NeedsLogin() {
 		return "Run sudo fathom to see why this node's control plane is not responding"
 	}
 	return ""

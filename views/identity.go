@@ -12,6 +12,7 @@ import (
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
+	"fathom/watchers"
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 )
@@ -33,7 +34,7 @@ func (c *Catalog) Identity() pane.Identity {
 	id := c.env.Cluster.Identity()
 	next := pane.Identity{
 		Context: safe.String(id.Context), Cluster: safe.String(id.Cluster), User: safe.String(id.User), Server: safe.String(id.Server),
-		ReadOnly: c.env.Cluster.ReadOnly(), Health: c.health(now),
+		ReadOnly: c.env.Cluster.ReadOnly(), Health: c.health(now), NeedsLogin: c.env.NeedsLogin(),
 	}
 	next.Locked = !next.ReadOnly && c.env.Runner != nil && c.env.Runner.Locked()
 	which := c.env.Cluster.Recognition()
@@ -105,23 +106,36 @@ func (c *Catalog) health(now time.Time) []draw.Span {
 		out = append(out, draw.Span{Text: safe.Sprintf("%c %s ", c.env.Theme.StateGlyph(st), safe.String(text)), Style: st})
 	}
 	if c.env.Hub != nil && (c.env.Source == nil || c.env.Hub.API() != nil) {
-		switch h := c.env.Hub.APIHealth(); {
-		case h.Down && h.LastOK.IsZero():
-			add(theme.Bad, "API down")
-		case h.Sick:
-			add(theme.Bad, "API failing "+figure.Age(now.Sub(h.LastOK)))
-		case h.Down:
-			add(theme.Bad, "API down "+figure.Age(now.Sub(h.LastOK)))
-		case h.LastOK.IsZero():
-			add(theme.Pending, "API")
-		default:
-			add(theme.Good, "API up")
-		}
+		add(apiHealth(c.env.Hub.APIHealth(), now))
 	}
 	if c.env.Etcd != nil {
 		add(etcdHealth(c.env.Etcd.Snapshot()))
 	}
 	return out
+}
+
+func apiHealth(h watchers.Health, now time.Time) (theme.Style, string) {
+	var age string
+	if !h.LastOK.IsZero() {
+		age = " " + figure.Age(now.Sub(h.LastOK))
+	}
+
+	switch {
+	case h.Failure == cluster.LoginNeeded && h.Silent:
+		return theme.Warn, "waiting for login"
+	case h.Failure == cluster.LoginNeeded:
+		return theme.Bad, string(h.Failure)
+	case h.Failure == cluster.Throttled:
+		return theme.Warn, "API " + string(h.Failure)
+	case h.Sick:
+		return theme.Bad, "API failing" + age
+	case h.Failure != "":
+		return theme.Bad, "API " + string(h.Failure) + age
+	case h.LastOK.IsZero(), h.Rejections > 0:
+		return theme.Pending, "API"
+	default:
+		return theme.Good, "API up"
+	}
 }
 
 func etcdHealth(s *etcd.Snapshot) (theme.Style, string) {

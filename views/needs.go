@@ -112,6 +112,8 @@ func (e *Env) WithoutAPI() error {
 	case from == nil:
 	case e.Hub.API() == nil:
 		return errors.New("this requires an API server, but only etcd is connected: pass --kubeconfig or --context")
+	case e.Hub.APIHealth().Down && e.NeedsLogin():
+		return errors.New("this requires the API server, which needs a login; objects are being read from " + from.Name)
 	case e.Hub.APIHealth().Down:
 		return errors.New("this requires the API server, which is unreachable; objects are being read from " + from.Name)
 	}

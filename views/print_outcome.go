@@ -2,8 +2,10 @@ package views
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 
+	"fathom/cluster"
 	"fathom/internal/coverage"
 	"fathom/ui/pane"
 	"fathom/watchers/feed"
@@ -27,10 +29,27 @@ func timeoutOf(p pane.Pane) error {
 	case state.Phase == feed.Live && state.Doing != "":
 		return fmt.Errorf("printing %s: output is incomplete (%s); increase --timeout", p.Ref().View, state.Doing)
 	case state.Resource != "" && state.Why != "":
-		return fmt.Errorf("printing %s: listing %s: %s; run fathom doctor to check connectivity", p.Ref().View, state.Resource, state.Why)
+		return &unansweredError{what: fmt.Sprintf("printing %s: listing %s: %s", p.Ref().View, state.Resource, state.Why)}
 	default:
-		return fmt.Errorf("printing %s: %s; run fathom doctor to check connectivity", p.Ref().View, cmp.Or(state.Why, "timed out"))
+		return &unansweredError{what: fmt.Sprintf("printing %s: %s", p.Ref().View, cmp.Or(state.Why, "timed out"))}
 	}
+}
+
+// unansweredError ends with the next step for its failure, which [Env.WithNextStep] fills in.
+type unansweredError struct {
+	what    string
+	failure cluster.Failure
+}
+
+func (e *unansweredError) Error() string { return e.what + "; " + e.failure.NextStep() }
+
+// WithNextStep makes an error of [Print] give the advice that fits the API server's state.
+func (e *Env) WithNextStep(err error) error {
+	if unanswered, ok := errors.AsType[*unansweredError](err); ok && e.Hub != nil {
+		unanswered.failure = e.Hub.Health().Failure
+	}
+
+	return err
 }
 
 // Warnings returns what a pane that was printed without an error lacks, as untrusted text.

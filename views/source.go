@@ -108,7 +108,7 @@ func (c *Catalog) source(now time.Time) (versions []safe.Text, news string) {
 	case c.env.Present().Source.Opening() != "":
 		return []safe.Text{safe.String(c.env.Present().Source.Opening())}, ""
 	case from == nil && choice.Offer:
-		return nil, "the API server is unreachable, but etcd is reachable: ctrl+o reads objects from etcd"
+		return nil, h.APIHealth().Summary() + ", but etcd is reachable: ctrl+o reads objects from etcd"
 	case from == nil:
 		return nil, ""
 	case from.IsRuntime():
@@ -124,7 +124,7 @@ func (c *Catalog) source(now time.Time) (versions []safe.Text, news string) {
 	}
 	age := figure.Age(max(0, now.Sub(choice.Written)))
 	if choice.Auto && h.API() != nil {
-		news = "the API server is unreachable; reading objects from etcd"
+		news = h.APIHealth().Summary() + "; reading objects from etcd"
 	}
 	return []safe.Text{safe.Sprintf("from etcd, statuses not updated for %s", age), safe.Sprintf("from etcd, statuses %s old", age)}, news
 }

@@ -71,7 +71,7 @@ Without these flags, unreachable kubelets only cause a warning.`,
 				return printRole(a.fullRole)
 			}
 			f.readOnly = true
-			return within(cmd.Context(), a.timeout, overtime, func(ctx context.Context) error { return runAudit(ctx, f, a) })
+			return withinTimeout(cmd, a.timeout, overtime, func(ctx context.Context) error { return runAudit(ctx, f, a) })
 		},
 	}
 	outputFlag(cmd, &a.out, report.Formats...)
@@ -174,6 +174,9 @@ func auditOnce(ctx context.Context, f *flags, o audit.Options) (*audit.Report, e
 	c, err := f.open()
 	if err != nil {
 		return nil, err
+	}
+	if f.readsAPIServer() {
+		_ = logInForCommand(ctx, c) // the reads report a failure
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

@@ -18,6 +18,7 @@ import (
 
 	"fathom/analysis/outage"
 	"fathom/cluster"
+	"fathom/cluster/credentials"
 	"fathom/cmd/fathom/app"
 	"fathom/internal/config/remember"
 	"fathom/internal/run"
@@ -62,6 +63,7 @@ func dashboard(ctx context.Context, f *flags) error {
 		if err != nil {
 			return err
 		}
+		_ = logInForScreen(ctx, c) // each cluster shows its own state
 		return screen(ctx, f, c, opts, prof, from)
 	}
 
@@ -82,7 +84,7 @@ func dashboard(ctx context.Context, f *flags) error {
 	return screen(ctx, f, c, opts, prof, from)
 }
 
-// preflight checks that the cluster can be shown. A file needs no cluster.
+// preflight logs in, and checks that the cluster can be shown. A file needs no cluster.
 func (f *flags) preflight(ctx context.Context, c *cluster.Cluster) error {
 	if f.source.fromFile() || f.auditLog.isSet() {
 		return nil
@@ -94,6 +96,10 @@ func (f *flags) preflight(ctx context.Context, c *cluster.Cluster) error {
 				return noClusterError{fmt.Errorf("%s: %s", missing.Why, missing.Fix)}
 			}
 		}
+	}
+
+	if f.readsAPIServer() && errors.Is(logInForScreen(ctx, c), credentials.ErrCancelled) {
+		return nil // the header offers the login again; Preflight reports any other failure
 	}
 
 	return cluster.Preflight(ctx, c)
@@ -169,6 +175,7 @@ func (f *flags) process(ctx context.Context, c *cluster.Cluster) (*views.Process
 	p := app.NewProcess(theme.New(opts), version)
 	p.Clipboard, p.Commands, p.Kubeconfig = clipboard(os.Getenv, c.ReadOnly()), app.Commands(), f.kubeconfig()
 	p.RecoverFlags = f.recoverFlags()
+	p.LogIn = func(clusters []*cluster.Cluster) []error { return lendForLogin(s.Context(), s, clusters) }
 	if !c.ReadOnly() { // read-only mode starts no helper processes
 		p.Edit = func(ctx context.Context, file string) error { return edit(ctx, s, os.Getenv, file) }
 	}
@@ -258,7 +265,9 @@ func screen(ctx context.Context, f *flags, c *cluster.Cluster, opts cluster.Opti
 	f.allNS = false // these flags are for the first context
 	f.fresh = false
 
+	all.beforeScreen = true
 	m, err := all.newModel(ctx, from, prof)
+	all.beforeScreen = false
 	if err != nil {
 		return err
 	}
@@ -384,6 +393,9 @@ func resolve(ctx context.Context, cat *views.Catalog, line, namespace string) (p
 	}
 	werr := cat.WaitForResources(wait)
 	if r, err = cat.ResolveWaiting(ctx, line, namespace); err != nil && werr != nil { // a view that waited for the answer opens without it
+		if cause := cat.DiscoveryFailure(); cause != "" && strings.Contains(err.Error(), cause) {
+			return r, errors.New(err.Error())
+		}
 		err = fmt.Errorf("%v (%v)", err, werr) // not the user's mistake, whatever err is
 	}
 	return r, err

@@ -68,7 +68,7 @@ Exit codes: 0 identical, 1 different, 2 comparison failed or incomplete.`,
 			for _, a := range args {
 				line += " " + strconv.Quote(a)
 			}
-			err := within(cmd.Context(), timeout, overtime, func(ctx context.Context) error {
+			err := withinTimeout(cmd, timeout, overtime, func(ctx context.Context) error {
 				return printView(ctx, f, printing{line: line, format: views.Format(out), alone: true, then: func(p pane.Pane, w io.Writer) error {
 					return endDiff(ctx, p.(*states.Diff), w, unified)
 				}})

@@ -30,7 +30,7 @@ func newDoctor(f *flags) *cobra.Command {
   fathom doctor --check -o json`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return within(cmd.Context(), timeout, overtime, func(ctx context.Context) error { return runDoctor(ctx, f, out, check) })
+			return withinTimeout(cmd, timeout, overtime, func(ctx context.Context) error { return runDoctor(ctx, f, out, check) })
 		},
 	}
 	cmd.Flags().DurationVar(&timeout, "timeout", 15*time.Second, "how long to wait for the servers")
@@ -76,6 +76,7 @@ func runDoctor(ctx context.Context, f *flags, out string, check bool) error {
 		return err
 	}
 	defer c.Close()
+	_ = logInForCommand(ctx, c) // the report has the failure
 	namespace := watchers.OneOf(c.Identity().Namespace)
 	if f.allNS {
 		namespace = ""

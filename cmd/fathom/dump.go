@@ -68,7 +68,7 @@ archive is partial and the exit code is 1.`,
 				}
 			}
 
-			return within(cmd.Context(), timeout, dumpOvertime, func(ctx context.Context) error {
+			return withinTimeout(cmd, timeout, dumpOvertime, func(ctx context.Context) error {
 				return runDump(ctx, f, args[0], force, options)
 			})
 		},
@@ -146,6 +146,9 @@ func collectDump(ctx context.Context, f *flags, file *snapfile.Writer, options d
 
 	if c.Kube() == nil {
 		return dumpfile.Result{}, errors.New("dump requires an API server: pass --kubeconfig or --context")
+	}
+	if err := logInForCommand(ctx, c); err != nil {
+		return dumpfile.Result{}, err
 	}
 	if err := cluster.Reach(ctx, c); err != nil {
 		return dumpfile.Result{}, err

@@ -73,7 +73,15 @@ func newMergedEnv(process *views.Process, group *run.Group, members []*views.Mem
 
 // attach opens a context without waiting for its cluster. Only the context with which fathom was started has an etcd.
 func (all *sources) attach(name string) (*source, error) {
-	env, err := wireMember(all.screen.Context(), all.process, all.opts, name, all.files, all.crash)
+	c, err := openMember(all.opts, name)
+	if err != nil {
+		return nil, err
+	}
+	if all.beforeScreen {
+		_ = logInForScreen(all.screen.Context(), c) // each cluster shows its own state
+	}
+
+	env, err := wireMember(all.screen.Context(), all.process, c, all.files, all.crash)
 	if err != nil {
 		return nil, err
 	}
@@ -83,13 +91,8 @@ func (all *sources) attach(name string) (*source, error) {
 }
 
 func wireMember(
-	ctx context.Context, process *views.Process, opts cluster.Options, name string, files stored.FileOptions, onPanic func(run.Panic),
+	ctx context.Context, process *views.Process, c *cluster.Cluster, files stored.FileOptions, onPanic func(run.Panic),
 ) (*views.Env, error) {
-	c, err := openMember(opts, name)
-	if err != nil {
-		return nil, err
-	}
-
 	if c.Options().Etcd.Disabled {
 		files.DataDir = ""
 	}

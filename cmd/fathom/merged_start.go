@@ -231,22 +231,34 @@ func printMerged(ctx context.Context, f *flags, what printing, contexts []string
 	}
 
 	process := app.NewProcess(theme.New(theme.Options{NoColor: true}), version)
-	process.Patience = patienceOf(ctx)
 
 	env := newMergedEnv(process, run.NewGroup(ctx, onPanic), nil, nil)
 	defer closeMembers(env)
 
 	opts := f.options().Pinned()
 	opts.OnOverride = warnOfOverride
-	for _, name := range contexts {
-		member := &views.Member{Name: name}
-		if member.Env, member.Err = wireMember(ctx, process, opts, name, from.Files, onPanic); member.Err == nil {
+
+	members := make([]*views.Member, len(contexts))
+	var opened []*views.Member
+	var clusters []*cluster.Cluster
+	for i, name := range contexts {
+		c, err := openMember(opts, name)
+		if members[i] = (&views.Member{Name: name, Err: err}); err == nil {
+			opened, clusters = append(opened, members[i]), append(clusters, c)
+		}
+	}
+
+	_ = logInForCommand(ctx, clusters...) // each cluster reports its own state
+	process.Patience = patienceOf(ctx)
+
+	for i, member := range opened {
+		if member.Env, member.Err = wireMember(ctx, process, clusters[i], from.Files, onPanic); member.Err == nil {
 			member.Env.Hub.WholeCells()
 			f.config.apply(member.Env)
 			member.Catalog = f.newCatalog(member.Env)
 		}
-		env.Members = append(env.Members, member)
 	}
+	env.Members = members
 
 	if err := printMergedView(ctx, env, what, f.mergedNamespace()); err != nil {
 		return cmp.Or(crash, err)

@@ -80,7 +80,13 @@ func TestPluginThatHangs(t *testing.T) {
 		testclock.Limit(t, args[0], took, 4*time.Second)
 	}
 	x := startSelf(t, env, pty.Options{Cols: 120, Rows: 30}, "--no-etcd", "-c", "pods")
-	if _, err := x.WaitText(time.Minute, "credential plugin sh has not responded"); err != nil {
+	if _, err := x.WaitText(time.Minute, "Logging in to context c"); err != nil {
+		t.Fatal(err)
+	}
+	if err := x.Send(keyCtrlC); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := x.WaitText(time.Minute, "login needed", "credential plugin sh was cancelled"); err != nil {
 		t.Error(err)
 	}
 	start := time.Now()

@@ -94,12 +94,7 @@ func newPrint(f *flags) *cobra.Command {
 				return err
 			}
 
-			limit := within
-			if !cmd.Flags().Changed("timeout") && timeout == stallTimeout {
-				limit = whileAdvancing
-			}
-
-			return limit(cmd.Context(), timeout, overtime, func(ctx context.Context) error {
+			command := func(ctx context.Context) error {
 				if contexts == nil {
 					what.context, what.line = f.selectOneContext(what.line)
 					return printView(ctx, f, what)
@@ -107,7 +102,12 @@ func newPrint(f *flags) *cobra.Command {
 
 				what.line = line
 				return printMerged(ctx, f, what, contexts)
-			})
+			}
+
+			if !cmd.Flags().Changed("timeout") && timeout == stallTimeout {
+				return whileAdvancing(cmd.Context(), timeout, overtime, command)
+			}
+			return withinTimeout(cmd, timeout, overtime, command)
 		},
 	}
 	outputFlag(cmd, &out, string(views.TableFormat), string(views.WideFormat), string(views.JSONFormat), string(views.YAMLFormat),
@@ -157,6 +157,10 @@ func printView(ctx context.Context, f *flags, what printing) error {
 	from.Always = what.alone
 	c, err := f.openContext(what.context)
 	if err != nil {
+		return err
+	}
+	if err := f.logInToPrint(ctx, c, line); err != nil {
+		c.Close()
 		return err
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -211,7 +215,7 @@ func printView(ctx context.Context, f *flags, what printing) error {
 	w := bufio.NewWriter(stdout)
 	err = views.Print(withProgress(ctx), p, what.format, w, what.columns...) // it may fail after it has written a part
 	if err = cmp.Or(err, w.Flush()); err != nil {
-		return cmp.Or(crash, err)
+		return cmp.Or(crash, env.WithNextStep(err))
 	}
 	for _, warning := range views.Warnings(p) {
 		fmt.Fprintf(os.Stderr, "fathom: %s\n", safe.String(warning))
@@ -221,7 +225,11 @@ func printView(ctx context.Context, f *flags, what printing) error {
 			past.When(time.Now()))
 	}
 	if choice := env.Source.Choice(); choice.Auto && choice.From != nil {
-		fmt.Fprintln(os.Stderr, "fathom: API server unreachable; data was read from", choice.From.Name)
+		why := "API server unreachable"
+		if env.NeedsLogin() {
+			why = "login needed"
+		}
+		fmt.Fprintf(os.Stderr, "fathom: %s; data was read from %s\n", why, choice.From.Name)
 	}
 	if what.then != nil {
 		return what.then(p, stdout)

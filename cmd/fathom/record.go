@@ -157,6 +157,7 @@ func recordHeadless(ctx context.Context, f *flags) error {
 	case c.Kube() == nil:
 		return watchers.ErrNoKube
 	}
+	_ = logInForCommand(ctx, c) // a plugin that fails is tried again, like a cluster that is unreachable
 
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()

@@ -240,6 +240,7 @@ func (f *flags) openContext(name string) (*cluster.Cluster, error) {
 		o.OnOverride = warnOfOverride
 	}
 
+	o.LogIn = logInForCommand
 	warnOfNewer(o.Memory.Newer())
 	return cluster.Open(o)
 }

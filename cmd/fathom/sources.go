@@ -29,23 +29,19 @@ import (
 	"fathom/watchers/stored"
 )
 
-// reachPatience is how long another context may take to respond. A credential plugin may need several seconds.
+// reachPatience is how long another context may take to respond. Its login does not count.
 const reachPatience = 10 * time.Second
 
-// reach connects to the cluster of a context. It fails if the cluster does not respond. opts and first are those with
-// which fathom was started.
-func reach(ctx context.Context, opts cluster.Options, first *cluster.Recognition, name string) (*cluster.Cluster, error) {
-	c, err := cluster.Open(opts.WithContext(name))
-	if err != nil {
-		return nil, err
-	}
+// reach fails, and closes the cluster of another context, if that does not respond. opts and first are those with which
+// fathom was started.
+func reach(ctx context.Context, c *cluster.Cluster, opts cluster.Options, first *cluster.Recognition) error {
 	if err := cluster.Reach(ctx, c); err != nil {
 		c.Close()
-		return nil, err
+		return err
 	}
 
 	c.TakeEtcd(ctx, opts.Etcd, first.Kube.State == cluster.Silent)
-	return c, nil
+	return nil
 }
 
 // sources opens the dashboard's contexts and saved states, and closes those that are left at the end.
@@ -58,6 +54,8 @@ type sources struct {
 	screen   *term.Screen
 	sessions pane.Sessions
 	group    *run.Group // owns the goroutines that close contexts, and the one that watches the configuration
+
+	beforeScreen bool // the first views are being opened, so credential plugins can use the terminal
 
 	// Only for the UI goroutine.
 	started []*source
@@ -221,11 +219,21 @@ func (s *source) Connect(ctx context.Context, name string) (*pane.Source, error)
 }
 
 func (all *sources) connect(ctx context.Context, name string) (*pane.Source, error) {
+	c, err := cluster.Open(all.opts.WithContext(name))
+	if err != nil {
+		return nil, err
+	}
+	if c.HasPlugin() && ctx.Err() == nil {
+		if err := lendForLogin(ctx, all.screen, []*cluster.Cluster{c})[0]; err != nil {
+			c.Close()
+			return nil, err
+		}
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, reachPatience)
 	defer cancel()
 
-	c, err := reach(ctx, all.opts, all.first(), name)
-	if err != nil {
+	if err := reach(ctx, c, all.opts, all.first()); err != nil {
 		return nil, err
 	}
 	env, err := app.WireFrom(all.screen.Context(), all.process, c, app.Source{Name: stored.Auto, Files: all.files, Lasting: true}, all.crash)

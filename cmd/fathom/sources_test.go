@@ -76,7 +76,10 @@ func TestEtcdAfterADeadContext(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer old.Close()
-	c, err := reach(t.Context(), opts, old.Recognition(), "new")
+	c, err := cluster.Open(opts.WithContext("new"))
+	if err == nil {
+		err = reach(t.Context(), c, opts, old.Recognition())
+	}
 	if err != nil {
 		t.Fatal(err)
 	}

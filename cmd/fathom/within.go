@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"fathom/internal/run"
 	"fathom/internal/safe"
 	"fathom/internal/stall"
@@ -22,6 +24,15 @@ const overtime = 700 * time.Millisecond
 // signal. If the command does not return in time, within returns anyway.
 func within(ctx context.Context, timeout, overtime time.Duration, command func(context.Context) error) error {
 	return limited(ctx, context.WithTimeoutCause, timeout, overtime, command)
+}
+
+// withinTimeout is like within for a command's --timeout. Its default leaves out the time that a login takes.
+func withinTimeout(cmd *cobra.Command, timeout, overtime time.Duration, command func(context.Context) error) error {
+	if cmd.Flags().Changed("timeout") {
+		return within(cmd.Context(), timeout, overtime, command)
+	}
+
+	return limited(cmd.Context(), stall.WithTimeout, timeout, overtime, command)
 }
 
 // whileAdvancing is like within, but the timeout begins anew whenever a first read advances.

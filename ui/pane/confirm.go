@@ -25,11 +25,12 @@ type Identity struct {
 	// Source says where the objects come from, in a longer and perhaps a shorter version. It is empty for the API server.
 	Source []safe.Text
 	// News is a message to show once, when it changes.
-	News     safe.Text
-	ReadOnly bool
-	Locked   bool        // the user's configuration allows no changes until :unlock
-	Health   []draw.Span // API server and etcd, in that order
-	Gen      uint64      // increases whenever a field above changes
+	News       safe.Text
+	ReadOnly   bool
+	Locked     bool        // the user's configuration allows no changes until :unlock
+	NeedsLogin bool        // the first span of Health says so, and the screen adds the key
+	Health     []draw.Span // API server and etcd, in that order
+	Gen        uint64      // increases whenever a field above changes
 }
 
 // Question is an action on its targets that waits for confirmation. Prepare and Run do I/O, so call them from commands

@@ -85,6 +85,13 @@ type Extended interface {
 // KeyChecker is an [Opener] that knows which keys cannot work on its source. The footer leaves them out.
 type KeyChecker interface{ CanDo(keymap.Intent) bool }
 
+// Authenticator is an [Opener] whose clusters may need a login. LogIn returns nil unless a credential plugin can provide
+// one. The command lends it the terminal, and returns a [LoggedInMsg].
+type Authenticator interface{ LogIn() tea.Cmd }
+
+// LoggedInMsg is the outcome of [Authenticator.LogIn].
+type LoggedInMsg struct{ Err error }
+
 // Dater is an [Opener] whose views may show a saved state instead of the present.
 type Dater interface{ Saved(view string) bool }
 

@@ -7,3 +7,8 @@ func discardOutput(fd int) {
 	const outputQueue = 2 // FWRITE
 	_ = unix.IoctlSetPointerInt(fd, unix.TIOCFLUSH, outputQueue)
 }
+
+func discardInput(fd int) {
+	const inputQueue = 1 // FREAD
+	_ = unix.IoctlSetPointerInt(fd, unix.TIOCFLUSH, inputQueue)
+}

@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	tea "charm.land/bubbletea/v2"
+	"golang.org/x/sys/unix"
 )
 
 // errEnding is returned if the terminal cannot be lent because fathom is quitting.
@@ -22,13 +23,25 @@ var errEnding = errors.New("fathom is shutting down")
 // The command gets fathom's environment and, in addition, env. Do not call Lend from the event loop. Only one command at
 // a time can have the terminal.
 func (s *Screen) Lend(ctx context.Context, env []string, name string, args ...string) error {
+	return s.LendTo(ctx, name, func(ctx context.Context) error { return s.lent(ctx, env, name, args) })
+}
+
+// LendTo is like Lend for a function, which must return soon after its context has ended. name is for errors.
+func (s *Screen) LendTo(ctx context.Context, name string, use func(context.Context) error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(s.ctx, cancel)()
+
 	s.hand.Lock()
 	defer s.hand.Unlock()
 	if s.over || s.ctx.Err() != nil {
 		return fmt.Errorf("start %s: %w", name, errEnding)
 	}
+
+	s.lending.Store(true) // for as long as keys cause signals
+	defer s.lending.Store(false)
 	s.give()
-	err := s.lent(ctx, env, name, args)
+	err := use(ctx)
 	if s.ctx.Err() != nil {
 		return errors.Join(err, errEnding) // Run restores whatever the command may have left
 	}
@@ -41,17 +54,31 @@ func (s *Screen) Lend(ctx context.Context, env []string, name string, args ...st
 
 // lent runs the command in the terminal.
 func (s *Screen) lent(ctx context.Context, env []string, name string, args []string) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer context.AfterFunc(s.ctx, cancel)()
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = s.o.In, s.o.Out, s.o.Out // our own standard error is redirected to the log
 	cmd.Env = append(os.Environ(), env...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGHUP) }
 	cmd.WaitDelay = patience / 3
-	s.lending.Store(true)
-	defer s.lending.Store(false)
 	return cmd.Run()
+}
+
+// DiscardInput drops what has been typed but not read.
+func DiscardInput(terminal *os.File) { discardInput(int(terminal.Fd())) }
+
+// AwaitEnter returns when a line has been typed on a lent terminal, or ctx has ended. The line is dropped.
+func AwaitEnter(ctx context.Context, terminal *os.File) {
+	defer DiscardInput(terminal)
+
+	fd := int(terminal.Fd())
+	for ctx.Err() == nil {
+		var readable unix.FdSet
+		readable.Set(fd)
+
+		n, err := unix.Select(fd+1, &readable, nil, nil, new(unix.NsecToTimeval(int64(patience/10))))
+		if n > 0 || err != nil && err != unix.EINTR {
+			return
+		}
+	}
 }
 
 // takeBack takes the terminal again after it was given to another program.

@@ -48,7 +48,7 @@ func KeyArg(env *views.Env, r *pane.Ref, typed string) error {
 	ns, name, whole := strings.Cut(strings.Join(words[1:], "/"), "/")
 	switch {
 	case env.Hub != nil && !env.OnlyEtcd() && env.Resources() == nil && !(ok && whole):
-		return env.Undiscovered("cannot resolve " + words[0] + ": API discovery has not completed. Retry in a moment, or specify the etcd key")
+		return env.Undiscovered("cannot resolve "+words[0], "specify the etcd key")
 	case !ok:
 		return nil
 	case whole:

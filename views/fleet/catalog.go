@@ -11,6 +11,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/cluster"
 	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/keymap"
@@ -292,32 +293,57 @@ func (c *Catalog) Refresh() {
 	}
 }
 
+// LogIn implements pane.Authenticator.
+func (c *Catalog) LogIn() tea.Cmd {
+	var catalogs []*views.Catalog
+	for member := range c.opened {
+		catalogs = append(catalogs, member.Catalog)
+	}
+
+	return views.LogInTo(catalogs...)
+}
+
 // Identity implements pane.Opener.
 func (c *Catalog) Identity() pane.Identity {
 	connected := 0
-	for _, member := range c.env.Members {
+	var loggedOut, throttled int
+	for member := range c.opened {
 		if ConnectionOf(member).Phase == Live {
 			connected++
 		}
+
+		switch member.Env.Hub.APIHealth().Failure {
+		case cluster.LoginNeeded:
+			loggedOut++
+		case cluster.Throttled:
+			throttled++
+		}
 	}
 
-	count := DescribeCount(connected, len(c.env.Members))
-	if count == c.identityKey {
+	text := DescribeCount(connected, len(c.env.Members)) + " connected"
+	if throttled > 0 {
+		text += fmt.Sprintf(", %d %s", throttled, cluster.Throttled)
+	}
+	if loggedOut > 0 {
+		text += fmt.Sprintf(", %s for %d", cluster.LoginNeeded, loggedOut)
+	}
+	if text == c.identityKey {
 		return c.identity
 	}
 
 	style := theme.Good
-	if connected < len(c.env.Members) {
+	if connected < len(c.env.Members) || throttled > 0 {
 		style = theme.Warn
 	}
 
-	c.identityKey = count
+	c.identityKey = text
 	c.identity = pane.Identity{
-		Context:  safe.String("@" + strings.Join(LabelsOf(c.env.Members), ",")),
-		ReadOnly: c.first.Env.Cluster.ReadOnly(),
-		Health:   []draw.Span{{Text: safe.Sprintf("%c %s connected ", c.env.Theme.StateGlyph(style), count), Style: style}},
-		News:     safe.String(c.describeOverrides()),
-		Gen:      c.identity.Gen + 1,
+		Context:    safe.String("@" + strings.Join(LabelsOf(c.env.Members), ",")),
+		ReadOnly:   c.first.Env.Cluster.ReadOnly(),
+		Health:     []draw.Span{{Text: safe.Sprintf("%c %s ", c.env.Theme.StateGlyph(style), text), Style: style}},
+		NeedsLogin: loggedOut > 0,
+		News:       safe.String(c.describeOverrides()),
+		Gen:        c.identity.Gen + 1,
 	}
 	return c.identity
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"fathom/cluster"
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/theme"
@@ -20,6 +21,7 @@ type Phase string
 const (
 	Connecting  Phase = "connecting"
 	Login       Phase = "waiting for login"
+	LoginNeeded Phase = Phase(cluster.LoginNeeded)
 	Live        Phase = "live"
 	Stale       Phase = "stale"
 	Forbidden   Phase = "forbidden"
@@ -90,14 +92,16 @@ func ConnectionOf(member *views.Member) Status {
 		return Status{Phase: Live}
 	case health.Down && time.Since(member.Env.Cluster.LoggedInAt()) < afterLogin:
 		return Status{Phase: Connecting}
+	case health.Down && health.Failure == cluster.LoginNeeded:
+		return Status{Phase: LoginNeeded, Why: strings.TrimPrefix(health.Why, string(LoginNeeded)+": ")}
 	case health.Down && health.LastOK.IsZero():
 		return Status{Phase: Unreachable, Why: strings.TrimPrefix(health.Why, "API server unreachable; "), silent: health.Silent}
 	case health.Down:
 		return Status{Phase: Stale, Why: health.Why, Since: health.LastOK, silent: health.Silent}
 	case health.LastOK.IsZero(), health.Rejections == 1:
 		return Status{Phase: Connecting}
-	case health.Rejections > 1:
-		return Status{Phase: Forbidden, Why: "401 Unauthorized: log in again, or check the kubeconfig's user"}
+	case health.Failure == cluster.LoginNeeded: // scripts know a 401 as forbidden
+		return Status{Phase: Forbidden, Why: "401 Unauthorized: " + health.Failure.NextStep()}
 	default:
 		return Status{Phase: Live}
 	}
@@ -110,7 +114,9 @@ func StatusOf(member *views.Member, rows feed.State) Status {
 
 func combine(connection Status, rows feed.State) Status {
 	switch {
-	case connection.Phase == Login, connection.Phase == Unreachable, connection.Phase == Connecting && rows.Phase == feed.Stale:
+	case connection.Phase == Login, connection.Phase == LoginNeeded, connection.Phase == Unreachable:
+		return connection
+	case connection.Phase == Connecting && rows.Phase == feed.Stale:
 		return connection
 	case rows.Phase == feed.Stale:
 		return Status{Phase: Stale, Why: rows.Why, Since: rows.Since, silent: connection.silent}

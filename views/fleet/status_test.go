@@ -11,7 +11,7 @@ import (
 func TestSummaryIsCompleteOnlyIfEveryClusterAnswers(t *testing.T) {
 	members := []*views.Member{{Name: "eu"}, {Name: "us"}}
 
-	for _, phase := range []Phase{Connecting, Login, Stale, Forbidden, Unreachable} {
+	for _, phase := range []Phase{Connecting, Login, LoginNeeded, Stale, Forbidden, Unreachable} {
 		summary := Summary{Members: members, Statuses: []Status{{Phase: Live}, {Phase: phase}}}
 
 		state := summary.State()
@@ -70,6 +70,7 @@ func TestStatusCombinesConnectionAndRows(t *testing.T) {
 		{Live, feed.Denied, Forbidden},
 		{Live, feed.Unsupported, NotServed},
 		{Login, feed.Live, Login},
+		{LoginNeeded, feed.Stale, LoginNeeded},
 		{Unreachable, feed.Connecting, Unreachable},
 		{Stale, feed.Live, Stale},
 		{Stale, feed.Connecting, Unreachable}, // there are no rows to be stale

@@ -114,8 +114,8 @@ func (p *certificates) read(ctx context.Context) ([]feed.Row, any, error) {
 
 func (p *certificates) readObjects(ctx context.Context, l *certs.List) []coverage.Gap {
 	env := p.Env
-	if env.Hub.Health().Down {
-		return []coverage.Gap{{Resource: "webhooks and APIServices", Level: coverage.Failed, Why: "the API server is unreachable"}}
+	if health := env.Hub.Health(); health.Down {
+		return []coverage.Gap{{Resource: "webhooks and APIServices", Level: coverage.Failed, Why: health.Summary()}}
 	}
 
 	ctx, ledger := coverage.Track(ctx)

@@ -176,10 +176,10 @@ func (p *Resource) none(st feed.State) string {
 	switch {
 	case st.Phase == feed.Connecting && p.Env.Hub.Health().Sick:
 		return p.Env.Hub.Health().Why
-	case st.Phase == feed.Connecting && p.Env.Hub.Health().Down && p.Env.Etcd != nil:
-		return "no data yet: the API server is unreachable; press ctrl+o to read from etcd"
-	case st.Phase == feed.Connecting && p.Env.Hub.Health().Down:
-		return "no data yet: the API server is unreachable"
+	case st.Phase == feed.Connecting && p.Env.Hub.Health().Down && p.Env.Etcd != nil && !p.Env.NeedsLogin():
+		return "no data yet: " + p.Env.Hub.Health().Summary() + "; press ctrl+o to read from etcd"
+	case st.Phase == feed.Connecting && p.Env.Hub.Health().Failure != "":
+		return "no data yet: " + p.Env.Hub.Health().Summary()
 	case st.Phase == feed.Connecting:
 		return "waiting for the first rows…"
 	case p.whyPartlyCollected() != nil:

@@ -71,8 +71,8 @@ func Restore(env *views.Env, from string, picks ...Pick) tea.Cmd {
 	if env.Cluster.APIServer() == nil {
 		return views.Toast("a restore needs an API server: pass --kubeconfig or --context", true)
 	}
-	if env.Present().Hub.APIHealth().Down {
-		return views.Toast("cannot restore: the API server is unreachable", true)
+	if health := env.Present().Hub.APIHealth(); health.Down {
+		return views.Toast("cannot restore: "+health.Summary(), true)
 	}
 
 	return env.Go(views.Job{What: "reading the objects to restore", Awaited: from}, func(ctx context.Context) tea.Msg {

@@ -65,7 +65,7 @@ func prompts(screen string) bool { return strings.HasPrefix(LastLine(screen), ":
 // If fathom gives up on a server that a busy machine holds up, it asks again, as a user would.
 func (x *Terminal) Command(line string, see ...string) {
 	x.t.Helper()
-	const undiscovered = "API discovery has not completed"
+	const undiscovered = ": API discovery " // has not completed, or failed
 	for tries := 3; ; tries-- {
 		x.Type(":")
 		x.WaitUntil("a prompt", func(s string) bool { return prompts(s) && !strings.Contains(s, undiscovered) })

@@ -38,7 +38,7 @@ func findArg(env *views.Env, r *pane.Ref, typed string) error {
 			r.Namespace = arg.Namespace
 			typed = "/" + arg.Name
 		} else if env.Resources() == nil {
-			return env.Undiscovered(":find: API discovery has not completed; try again in a moment")
+			return env.Undiscovered(":find", "")
 		}
 	}
 	if kind, rest, ok := strings.Cut(typed, "/"); ok && kind != "" {

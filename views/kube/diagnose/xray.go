@@ -51,7 +51,7 @@ func xrayArg(env *views.Env, r *pane.Ref, typed string) error {
 	}
 	switch {
 	case len(words) > 0 && env.Resources() == nil:
-		return env.Undiscovered(":xray: API discovery has not completed; try again in a moment")
+		return env.Undiscovered(":xray", "")
 	case !ok && env.MayLackKinds():
 		return fmt.Errorf(":xray %s: this kind is not in the dump", words[0])
 	case !ok:

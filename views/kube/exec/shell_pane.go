@@ -187,7 +187,7 @@ func (p *shellPane) State() feed.State {
 		return feed.State{Phase: feed.Live, Doing: "no stdin"}
 	}
 	if p.shell.typedAt.After(p.shell.wroteAt) {
-		if h := p.env.Hub.APIHealth(); h.Down && !h.LastOK.IsZero() {
+		if h := p.env.Hub.APIHealth(); h.Down && !h.LastOK.IsZero() && !p.env.NeedsLogin() {
 			return feed.State{Phase: feed.Live, Partial: true, Doing: "no response for " + figure.Age(p.env.Now().Sub(h.LastOK)) + "; input is queued"}
 		}
 	}

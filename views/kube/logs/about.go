@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"fathom/cluster"
 	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/theme"
@@ -198,8 +199,8 @@ func (p *logsPane) none() (text string, style theme.Style) {
 		return p.about()
 	case api.Sick:
 		return "No log yet: " + api.Why, theme.Warn
-	case api.Down && api.LastOK.IsZero():
-		return "No log yet: the API server is unreachable.", theme.Warn
+	case api.Down && api.LastOK.IsZero(), api.Failure == cluster.LoginNeeded:
+		return "No log yet: " + api.Summary() + ".", theme.Warn
 	case api.Down:
 		return fmt.Sprintf("No log yet: the API server has not responded for %s.", figure.Age(p.env.Now().Sub(api.LastOK))), theme.Warn
 	case p.unfollowed():

@@ -9,6 +9,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/cluster"
 	"fathom/internal/figure"
 	"fathom/theme"
 	"fathom/ui/draw"
@@ -167,17 +168,27 @@ func (d *data) apiLine(now time.Time) line {
 	if d.plane.Version != "" {
 		facts = append(facts, d.plane.Version)
 	}
+	isFailing := max(livez.Code, readyz.Code) >= 500
 	switch {
 	case livez.At.IsZero():
 		l.level, l.status, l.detail = theme.Pending, "waiting", d.health.Why
 		return l
+	case d.health.Failure == cluster.LoginNeeded:
+		l.level, l.status = theme.Bad, string(cluster.LoginNeeded)
+		facts = append([]string{d.health.Why}, facts...)
+	case livez.Failure == cluster.LoginNeeded:
+		l.level, l.status = theme.Bad, string(cluster.LoginNeeded)
+		facts = append([]string{livez.Err}, facts...)
 	case livez.Code == 0:
 		l.level, l.status = theme.Bad, "unreachable"
 		facts = append([]string{livez.Err}, facts...)
 		if !d.health.LastOK.IsZero() {
 			facts = append([]string{"last response " + figure.Age(now.Sub(d.health.LastOK)) + " ago"}, facts...)
 		}
-	case livez.Code == 401 || livez.Code == 403:
+	case livez.Failure == cluster.Throttled, d.health.Failure == cluster.Throttled && !isFailing:
+		l.level, l.status = theme.Warn, string(cluster.Throttled)
+		facts = append([]string{"429: " + cluster.Throttled.NextStep()}, facts...)
+	case livez.Code == 403:
 		l.level, l.status = theme.Default, "health denied"
 		facts = append(facts, "forbidden: cannot get /livez")
 	case !livez.OK:

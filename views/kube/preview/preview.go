@@ -11,6 +11,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/cluster"
 	"fathom/internal/figure"
 	"fathom/internal/finding"
 	"fathom/internal/safe"
@@ -417,7 +418,7 @@ func (p *preview) trouble(t *sheet) {
 	}
 	style, why := theme.Warn, ""
 	switch {
-	case h.Sick:
+	case h.Sick, h.Down && h.Failure == cluster.LoginNeeded:
 		why = strings.ToUpper(h.Why[:1]) + h.Why[1:]
 	case h.Down && h.LastOK.IsZero():
 		why = "No response from the API server"

@@ -139,7 +139,7 @@ func parseObject(env *views.Env, ref *pane.Ref, arg views.ObjectArg) error {
 	object, namespaced, known := env.Resource(arg.Kind)
 	switch {
 	case env.Resources() == nil:
-		return env.Undiscovered(":timeline: API discovery has not completed; try again in a moment")
+		return env.Undiscovered(":timeline", "")
 	case !known:
 		return fmt.Errorf(":timeline %s/%s: unknown kind %q", arg.Kind, arg.Name, arg.Kind)
 	}
