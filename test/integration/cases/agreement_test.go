@@ -269,7 +269,8 @@ func (a *agreement) checkApps() {
 
 			isPart := func(x kinds.ObjectName) bool { return objectID{x.Kind, x.Namespace, x.Name} == id }
 			for _, fault := range a.faults {
-				if fault.Of != diagnosis.Operator && slices.ContainsFunc(fault.Affects, isPart) {
+				hasOwnRowOnly := fault.Of == diagnosis.Operator || fault.Of.Kind == "NetworkPolicy" // the pods prove that it works
+				if !hasOwnRowOnly && slices.ContainsFunc(fault.Affects, isPart) {
 					candidates = append(candidates, fault.Verdict)
 				}
 			}

@@ -61,7 +61,7 @@ func newPlan(d Demand) *plan {
 		p.Watches = append(p.Watches, kinds.Namespaces())
 	}
 	if d.Affecting {
-		p.Scans = slices.Concat(p.Scans, rules.WithTemplates, rules.AffectWorkloads, rules.MayAffectWorkloads)
+		p.Scans = slices.Concat(p.Scans, rules.WithTemplates, rules.AffectWorkloads)
 	}
 	if d.Events {
 		p.Watches = append(p.Watches, kinds.Events())
@@ -105,9 +105,6 @@ func (p *plan) scansKind(r cluster.Resource) bool {
 // gapsOf returns what the verdicts lack. A view of all workloads has their watches itself, and reports those.
 func (p *plan) gapsOf(in watchers.Inputs, ofScans []coverage.Gap) []coverage.Gap {
 	if p.Workloads {
-		for i, gap := range ofScans {
-			ofScans[i].Optional = gap.Optional || p.Affecting && slices.Contains(rules.MayAffectWorkloads, gap.Resource)
-		}
 		return ofScans
 	}
 

@@ -36,12 +36,9 @@ func WorkloadGVR(kind string) schema.GroupVersionResource {
 // WithTemplates are the resources whose pod templates are checked. Their rows do not have these, so they are scanned.
 var WithTemplates = []string{"deployments.apps", "statefulsets.apps", "daemonsets.apps", "cronjobs.batch"}
 
-// These are the resources whose faults can keep a workload from working although its pods are ready, or explain why they are not.
-// See [Fault.Affects]. A workload does not pass while one of the first is unread. Many users may not read the others.
-var (
-	AffectWorkloads    = []string{"services", "horizontalpodautoscalers.autoscaling", Claims.Resource}
-	MayAffectWorkloads = []string{FullName(NetworkPolicies), "scaledobjects.keda.sh"}
-)
+// AffectWorkloads are the resources whose faults can keep a workload from working although its pods are ready, or explain why
+// they are not; see [Fault.Affects]. NetworkPolicies are not among them, because what one blocks may be intended.
+var AffectWorkloads = []string{"services", "horizontalpodautoscalers.autoscaling", Claims.Resource}
 
 var CronJobResource = kinds.ResourceOf(kinds.CronJobs())
 
