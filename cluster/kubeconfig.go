@@ -21,6 +21,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"fathom/cluster/credentials"
+	"fathom/cluster/discover"
 	"fathom/internal/figure"
 	"fathom/internal/mask"
 )
@@ -60,13 +61,6 @@ func (k *kubeSource) where() string {
 	return fmt.Sprintf("context %q in %s", k.identity.Context, k.identity.Source)
 }
 
-// adminConfigs are the kubeconfig files on control-plane nodes of kubeadm, k3s, RKE2, k0s and MicroK8s. They are used
-// if the user has no kubeconfig.
-var adminConfigs = []string{
-	"/etc/kubernetes/admin.conf", "/etc/kubernetes/super-admin.conf", "/etc/rancher/k3s/k3s.yaml", "/etc/rancher/rke2/rke2.yaml",
-	"/var/lib/k0s/pki/admin.conf", "/var/snap/microk8s/current/credentials/client.config",
-}
-
 // loadKube loads the configuration like kubectl: from flags, KUBECONFIG, ~/.kube/config, or in-cluster. After these, it
 // tries the files of a control-plane node.
 func loadKube(o Options) (*kubeSource, error) {
@@ -103,7 +97,7 @@ func loadKube(o Options) (*kubeSource, error) {
 	}
 	tried := []string{"--kubeconfig", clientcmd.RecommendedConfigPathEnvVar, clientcmd.RecommendedHomeFile, "in-cluster"}
 	denied := ""
-	for _, f := range adminConfigs {
+	for _, f := range discover.ReadNode(o.Etcd.HostRoot).Kubeconfigs() {
 		f = filepath.Join(o.Etcd.HostRoot, f)
 		tried = append(tried, f)
 		if err := readableFile(f); err != nil {

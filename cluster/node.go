@@ -5,10 +5,9 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-)
 
-// nodeCA is the CA of the cluster on a control-plane node of kubeadm.
-const nodeCA = "/etc/kubernetes/pki/ca.crt"
+	"fathom/cluster/discover"
+)
 
 // OnOneNode reports whether etcd was found on this control-plane node, and the API server is that of the same node.
 func (c *Cluster) OnOneNode() bool { return c.etcd != nil && !c.etcd.given && c.APIOfThisNode() }
@@ -17,15 +16,18 @@ func (c *Cluster) OnOneNode() bool { return c.etcd != nil && !c.etcd.given && c.
 func (e *Etcd) Given() bool { return e.given }
 
 // APIOfThisNode reports whether the kubeconfig is this control-plane node's own, or trusts only the node's CA, as a copy in
-// ~/.kube/config does. It reads a file.
+// ~/.kube/config does. It reads files.
 func (c *Cluster) APIOfThisNode() bool {
 	if c.kube == nil {
 		return false
 	}
 	root := c.opt.Etcd.HostRoot
-	if slices.ContainsFunc(adminConfigs, func(f string) bool { return filepath.Join(root, f) == c.identity.Source }) {
-		return true
+	node := discover.ReadNode(root)
+
+	isSource := func(file string) bool { return filepath.Join(root, file) == c.identity.Source }
+	isTrusted := func(file string) bool {
+		ca, err := os.ReadFile(filepath.Join(root, file))
+		return err == nil && len(ca) > 0 && bytes.Equal(ca, c.kube.cfg.CAData)
 	}
-	ca, err := os.ReadFile(filepath.Join(root, nodeCA))
-	return err == nil && len(ca) > 0 && bytes.Equal(ca, c.kube.cfg.CAData)
+	return slices.ContainsFunc(node.Kubeconfigs(), isSource) || slices.ContainsFunc(node.CAs(), isTrusted)
 }

@@ -78,6 +78,7 @@ type Env struct {
 	Check     *check.Checker  // nil without etcd
 	Host      *outage.Watcher // nil unless fathom runs on a control-plane node
 	OfHost    bool            // the cluster is that node's
+	NoHost    error           // why Host is nil, if that is known
 	Runner    *actions.Runner
 	Backups   *backup.Folder // nil: nobody watches one
 	Group     *run.Group     // owns the watchers, and what panes start

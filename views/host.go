@@ -1,15 +1,11 @@
 package views
 
 import (
-	"errors"
 	"slices"
 
 	"fathom/analysis/outage"
 	"fathom/ui/pane"
 )
-
-// ErrNoHost is for what needs a control-plane node.
-var ErrNoHost = errors.New("this machine is not a kubeadm, k3s or RKE2 control-plane node; run fathom on one, or pass --host-root")
 
 // host returns the latest report on this node, if the cluster on screen is the node's, as it is now.
 func (e *Env) host() *outage.Report {

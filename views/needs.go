@@ -1,6 +1,7 @@
 package views
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -14,6 +15,7 @@ import (
 	"fathom/ui/table"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/host"
 )
 
 // Needs is what a view, a key or a command cannot work without. The catalog refuses it if one of them is lacking, so that it never has to
@@ -138,7 +140,7 @@ func (e *Env) Lacks(n Needs) error {
 	case e.IsDemo():
 		return e.lacksInDemo(n)
 	case n&Host != 0 && e.Host == nil:
-		return ErrNoHost
+		return cmp.Or(e.NoHost, host.ErrNotFound)
 	case n&(Etcd|EtcdKeys) != 0 && e.Cluster.Etcd() == nil:
 		for _, m := range e.Cluster.Missing() {
 			if m.What == cluster.WhatEtcd {

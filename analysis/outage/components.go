@@ -88,6 +88,7 @@ func (r *Report) checkComponentFaults(c string) {
 
 	switch c {
 	case host.Etcd:
+		r.checkEtcdUnit()
 		r.checkStore()
 	case host.APIServer:
 		r.etcdServers()

@@ -46,7 +46,7 @@ func (r *Report) checkManifest(component string) {
 	r.checkFiles(component)
 	if m := r.Manifest(component); m != nil {
 		r.differences(m)
-	} else if r.Recovery == nil {
+	} else if isUnit := component == host.Etcd && r.EtcdUnit != nil; r.Recovery == nil && !isUnit {
 		r.missing(component)
 	}
 }

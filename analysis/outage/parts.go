@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"fathom/cluster/discover"
 	"fathom/internal/figure"
 	"fathom/internal/finding"
 	"fathom/internal/mask"
@@ -126,6 +127,10 @@ func (r *Report) component(c string) (finding.Health, []string) {
 	runs, answer := r.Runs(c), r.Health[c]
 	var facts []string
 	switch {
+	case c == host.Etcd && r.EtcdUnit != nil:
+		return r.etcdUnitState()
+	case c == host.Etcd && r.Rancher.Datastore == discover.SQLite:
+		return finding.Resting, []string{"not used: " + r.Distribution + " stores objects in SQLite (kine)"}
 	case r.Manifests == "":
 		return finding.Unknown, []string{"embedded in " + r.Distribution + "; no separate manifest or log"}
 	case r.Unknown[host.OfManifests] != "":

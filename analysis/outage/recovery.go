@@ -26,8 +26,12 @@ func (c Cause) BlocksRecovery() bool {
 	return false
 }
 
-// DistributionRecovery returns how k3s or RKE2 restores its own datastore, in sentences. It is empty for kubeadm.
+// DistributionRecovery returns how to restore a datastore that fathom does not recover, in sentences. It is empty for
+// kubeadm's static pod.
 func (r *Report) DistributionRecovery() string {
+	if r.EtcdUnit != nil {
+		return r.etcdUnitRecovery()
+	}
 	if r.Distribution != host.K3s && r.Distribution != host.RKE2 {
 		return ""
 	}

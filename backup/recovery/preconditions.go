@@ -37,6 +37,8 @@ func (n Node) checkNode(r *outage.Report) error {
 	switch etcd := r.Manifest(host.Etcd); {
 	case n.Distribution != host.Kubeadm:
 		return errors.New("fathom can recover only kubeadm nodes. " + r.DistributionRecovery())
+	case r.EtcdUnit != nil:
+		return errors.New(r.DistributionRecovery())
 	case r.Unknown[host.OfManifests] != "":
 		return errors.New(r.Unknown[host.OfManifests])
 	case etcd == nil || !n.isKubeadmManifest(etcd):

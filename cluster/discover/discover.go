@@ -81,13 +81,7 @@ func look(o Options) (*Found, *Missing, error) {
 		return f, nil, nil
 	}
 	s := &search{root: o.HostRoot}
-	onHost := s.manifests()
-	if onHost == nil {
-		onHost = s.service()
-	}
-	if onHost == nil {
-		onHost = s.distributions()
-	}
+	onHost := s.onNode()
 	if f != nil {
 		// If only endpoints were given, this node may have the certificates.
 		if onHost != nil && onHost.Cert != "" {

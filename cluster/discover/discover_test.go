@@ -1,6 +1,7 @@
 package discover
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"slices"
@@ -187,19 +188,22 @@ func TestPermissionIsNoted(t *testing.T) {
 }
 
 func TestDistributions(t *testing.T) {
-	for _, d := range distributions {
-		cert := strings.ReplaceAll(d.cert, "*", "node-1")
-		files := map[string]string{d.ca: "x", cert: "x", strings.ReplaceAll(d.key, "*", "node-1"): "x"}
-		if d.name == "k3s" {
-			files["/var/lib/rancher/k3s/server/db/etcd/name"] = "x"
-		}
-		root := hostTree(t, files)
-		f, _ := find(t, Options{HostRoot: root})
-		if f.Cert != filepath.Join(root, cert) || f.CACert != filepath.Join(root, d.ca) || f.Endpoints[0] != d.endpoint || f.Prefix != "" || f.Explicit {
-			t.Errorf("%s: %+v", d.name, f)
-		}
-		if !strings.HasPrefix(f.Source, d.name) {
-			t.Errorf("%s: source %q", d.name, f.Source)
+	for _, d := range ReadNode(t.TempDir()).all {
+		for _, client := range d.etcdClients {
+			cert := strings.ReplaceAll(client.cert, "*", "node-1")
+			files := map[string]string{client.ca: "x", cert: "x", strings.ReplaceAll(client.key, "*", "node-1"): "x"}
+			if d.Name == K3s {
+				files[d.EtcdData+"/member/wal/0.wal"] = "x"
+			}
+			root := hostTree(t, files)
+			f, _ := find(t, Options{HostRoot: root})
+			hasFiles := f.Cert == filepath.Join(root, cert) && f.CACert == filepath.Join(root, client.ca)
+			if !hasFiles || f.Endpoints[0] != cmp.Or(d.etcdEndpoint, localEtcd) || f.Prefix != "" || f.Explicit {
+				t.Errorf("%s: %+v", d.Name, f)
+			}
+			if !strings.HasPrefix(f.Source, d.Name) {
+				t.Errorf("%s: source %q", d.Name, f.Source)
+			}
 		}
 	}
 }
@@ -215,7 +219,7 @@ func TestWithoutEtcd(t *testing.T) {
 	if !strings.Contains(m.Why, "SQLite") {
 		t.Errorf("%+v", m)
 	}
-	k3s["var/lib/rancher/k3s/server/db/etcd/config"] = "x"
+	k3s["var/lib/rancher/k3s/server/db/etcd/member/wal/0.wal"] = "x"
 	if f, _ := find(t, Options{HostRoot: hostTree(t, k3s)}); !strings.HasPrefix(f.Source, "k3s") {
 		t.Errorf("%+v", f)
 	}

@@ -1,114 +1,240 @@
 package discover
 
 import (
-	"fmt"
-	"os"
-	"path/filepath"
-	"slices"
+	"cmp"
+	"path"
 	"strings"
 )
 
-// distribution says where a Kubernetes distribution keeps its etcd client certificate. Paths are on the host and may be
-// patterns (path/filepath.Match).
-type distribution struct {
-	name          string
-	ca, cert, key string
-	endpoint      string
+// The distributions that other packages tell apart.
+const (
+	Kubeadm = "kubeadm"
+	K3s     = "k3s"
+	RKE2    = "RKE2"
+)
+
+// Datastore is where a distribution keeps the cluster's objects.
+type Datastore string
+
+// The datastores.
+const (
+	UnknownDatastore  Datastore = ""
+	EmbeddedEtcd      Datastore = "etcd"
+	SQLite            Datastore = "SQLite"
+	Dqlite            Datastore = "dqlite"
+	ExternalDatastore Datastore = "external"
+)
+
+// Distribution says where a Kubernetes distribution keeps things on a control-plane node. Paths are those of the node.
+// What it does not have, or fathom does not use, is empty.
+type Distribution struct {
+	Name string
+	Base string // the distribution that it installs the control plane with
+
+	// Diagnosed is whether package outage has rules for its control plane.
+	Diagnosed bool
+
+	Unit    string // the systemd unit that runs the kubelet, or the whole server
+	Program string // that unit's process
+	Logs    LogFiles
+
+	Kubeconfigs   []string // of the administrator, the preferred one first
+	PKI           string
+	CA            string // signs the API server's certificate
+	Manifests     string // of static pods
+	RuntimeSocket string
+
+	Datastore  Datastore
+	StoreDir   string // holds the datastore's files
+	EtcdData   string // etcd's --data-dir
+	EtcdAsUnit bool   // it installs etcd as a systemd unit
+	Rancher    Rancher
+
+	signs      []string // patterns, of which a control-plane node has at least one
+	privateDir string   // hides the signs from other users than root
+	subcommand string   // tells the server from other uses of Program
+
+	etcdClients  []pair // may be patterns
+	etcdEndpoint string // empty for localEtcd
+	etcdConfig   string // etcd's --config-file
+	etcdEnv      string // the environment file of an etcd that systemd runs
+	kineSocket   string // only if it needs no TLS
+	// hasIdleEtcdCerts is whether etcdClients exist although no etcd runs here.
+	hasIdleEtcdCerts bool
+}
+
+// LogFiles are the logs that are not in the journal.
+type LogFiles struct {
+	OpenRC  string // the unit's, on a node without systemd
+	Kubelet string
+	Runtime string
 }
 
 const localEtcd = "https://127.0.0.1:2379"
 
-// distributions are tried in this order. Sources: the distributions' documentation and source code.
-var distributions = []distribution{
-	{"kubeadm", "/etc/kubernetes/pki/etcd/ca.crt", "/etc/kubernetes/pki/apiserver-etcd-client.crt", "/etc/kubernetes/pki/apiserver-etcd-client.key", localEtcd},
-	{"kubeadm", "/etc/kubernetes/pki/etcd/ca.crt", "/etc/kubernetes/pki/etcd/healthcheck-client.crt", "/etc/kubernetes/pki/etcd/healthcheck-client.key", localEtcd},
-	{"minikube", "/var/lib/minikube/certs/etcd/ca.crt", "/var/lib/minikube/certs/apiserver-etcd-client.crt", "/var/lib/minikube/certs/apiserver-etcd-client.key", localEtcd},
-	{"minikube", "/var/lib/minikube/certs/etcd/ca.crt", "/var/lib/minikube/certs/etcd/healthcheck-client.crt", "/var/lib/minikube/certs/etcd/healthcheck-client.key", localEtcd},
-	{"k3s", "/var/lib/rancher/k3s/server/tls/etcd/server-ca.crt", "/var/lib/rancher/k3s/server/tls/etcd/client.crt", "/var/lib/rancher/k3s/server/tls/etcd/client.key", localEtcd},
-	{"RKE2", "/var/lib/rancher/rke2/server/tls/etcd/server-ca.crt", "/var/lib/rancher/rke2/server/tls/etcd/client.crt", "/var/lib/rancher/rke2/server/tls/etcd/client.key", localEtcd},
-	{"k0s", "/var/lib/k0s/pki/etcd/ca.crt", "/var/lib/k0s/pki/apiserver-etcd-client.crt", "/var/lib/k0s/pki/apiserver-etcd-client.key", localEtcd},
-	{"Canonical Kubernetes", "/var/snap/k8s/common/var/lib/etcd/ca.crt", "/var/snap/k8s/common/var/lib/etcd/server.crt", "/var/snap/k8s/common/var/lib/etcd/server.key", localEtcd},
-	{"OpenShift", "/etc/kubernetes/static-pod-resources/etcd-certs/configmaps/etcd-all-bundles/server-ca-bundle.crt", "/etc/kubernetes/static-pod-resources/etcd-certs/secrets/etcd-all-certs/etcd-peer-*.crt", "/etc/kubernetes/static-pod-resources/etcd-certs/secrets/etcd-all-certs/etcd-peer-*.key", localEtcd},
-	{"Talos", "/system/secrets/etcd/ca.crt", "/system/secrets/etcd/admin.crt", "/system/secrets/etcd/admin.key", localEtcd},
-	{"Kubespray", "/etc/ssl/etcd/ssl/ca.pem", "/etc/ssl/etcd/ssl/admin-*.pem", "/etc/ssl/etcd/ssl/admin-*-key.pem", localEtcd},
-	{"kops", "/srv/kubernetes/kube-apiserver/etcd-ca.crt", "/srv/kubernetes/kube-apiserver/etcd-client.crt", "/srv/kubernetes/kube-apiserver/etcd-client.key", "https://127.0.0.1:4001"},
-	{"kops", "/etc/kubernetes/pki/kube-apiserver/etcd-ca.crt", "/etc/kubernetes/pki/kube-apiserver/etcd-client.crt", "/etc/kubernetes/pki/kube-apiserver/etcd-client.key", "https://127.0.0.1:4001"},
+// distributions returns all records, with the settings of this node. Those that also have a kubelet process, or some of
+// kubeadm's files, come before kubeadm.
+func (s *search) distributions() []Distribution {
+	all := []Distribution{s.k3s(), s.rke2(), s.k0s(), microK8sRecord(), openShiftRecord(), kubesprayRecord(), kubeadmRecord()}
+	return append(all, etcdClientsOnly...)
 }
 
-// withoutEtcd are distributions that store their objects elsewhere. They are recognised by file, unless the file named
-// by unless exists too. k3s creates certificates for an embedded etcd even if it does not use one (k3s,
-// pkg/daemons/control/deps/deps.go, genETCDCerts).
-var withoutEtcd = []struct{ file, unless, why, fix string }{
-	{"/var/lib/rancher/k3s/server/db/state.db", "/var/lib/rancher/k3s/server/db/etcd", "this k3s cluster stores objects in SQLite (kine), not in etcd", fixNone},
-	{"/var/lib/rancher/k3s/server/tls/etcd", "/var/lib/rancher/k3s/server/db/etcd", "this k3s cluster has no embedded etcd: it uses an external datastore (--datastore-endpoint)",
-		"if the datastore is etcd, pass --etcd-endpoints and its certificates; otherwise only the Kubernetes views are available"},
-	{"/var/lib/k0s/db/state.db", "/var/lib/k0s/etcd", "this k0s cluster stores objects in SQLite (kine), not in etcd", fixNone},
-	{"/var/snap/microk8s/current/var/kubernetes/backend", "", "MicroK8s stores objects in dqlite, not in etcd", fixNone},
-}
+// client returns a certificate and key that differ only in their extension.
+func client(ca, stem string) pair { return pair{ca, stem + ".crt", stem + ".key"} }
 
-const fixNone = "only the Kubernetes views are available on this cluster"
+func kubeadmRecord() Distribution {
+	const pki, manifests = "/etc/kubernetes/pki", "/etc/kubernetes/manifests"
+	return Distribution{
+		Name:          Kubeadm,
+		Diagnosed:     true,
+		Unit:          "kubelet",
+		Program:       "kubelet",
+		Kubeconfigs:   []string{"/etc/kubernetes/admin.conf", "/etc/kubernetes/super-admin.conf"},
+		PKI:           pki,
+		CA:            pki + "/ca.crt",
+		Manifests:     manifests,
+		RuntimeSocket: "/run/containerd/containerd.sock",
+		StoreDir:      "/var/lib/etcd",
+		EtcdData:      "/var/lib/etcd",
 
-func (s *search) distributions() *Found {
-	for _, w := range withoutEtcd {
-		if s.exists(s.inDataDir(w.file)) && (w.unless == "" || !s.exists(s.inDataDir(w.unless))) {
-			s.problem(w.why, w.fix)
-			return nil
-		}
+		// A worker has the directories and the CA too.
+		signs: []string{pki + "/apiserver.crt", manifests + "/kube-apiserver.yaml", manifests + "/etcd.yaml", RecoveryDir},
+		etcdClients: []pair{
+			client(pki+"/etcd/ca.crt", pki+"/apiserver-etcd-client"),
+			client(pki+"/etcd/ca.crt", pki+"/etcd/healthcheck-client"),
+		},
+		etcdEnv: "/etc/default/etcd", // an external etcd from Debian's etcd-server
 	}
-	for _, d := range distributions {
-		cert := s.glob(s.inDataDir(d.cert))
-		s.tried = append(s.tried, cert)
-		ca, key := s.host(s.inDataDir(d.ca)), s.glob(s.inDataDir(d.key))
-		if _, err := os.Stat(cert); err != nil {
-			s.note(cert, err) // the folder cannot be read
-			continue
-		}
-		if _, ok := s.firstUsable([]pair{{ca, cert, key}}); !ok {
-			continue
-		}
-		return &Found{
-			Source: fmt.Sprintf("%s (%s)", d.name, cert), Endpoints: []string{d.endpoint}, CACert: ca, Cert: cert, Key: key,
-			Metrics: s.configuredMetrics(d),
-		}
-	}
-	return nil
 }
 
-// configFiles are the etcd configuration files that some distributions write (k3s, pkg/etcd: etcd runs in its process,
-// or in RKE2's pod).
-var configFiles = map[string]string{
-	"k3s":  "/var/lib/rancher/k3s/server/db/etcd/config",
-	"RKE2": "/var/lib/rancher/rke2/server/db/etcd/config",
+// Kubespray runs kubeadm, but by default leaves etcd to systemd (roles/etcd/templates). KubeKey uses the same files.
+func kubesprayRecord() Distribution {
+	const ssl = "/etc/ssl/etcd/ssl"
+	d := kubeadmRecord()
+	d.Name, d.Base = "Kubespray", Kubeadm
+	d.EtcdAsUnit = true
+	d.signs = []string{ssl + "/member-*.pem"}
+	d.etcdClients = []pair{{ssl + "/ca.pem", ssl + "/admin-*.pem", ssl + "/admin-*-key.pem"}}
+	d.etcdEnv = "/etc/etcd.env"
+	return d
 }
 
-// configuredMetrics returns the metrics URLs of the local member, for the distribution's endpoint and for the endpoints
-// that the member advertises.
-func (s *search) configuredMetrics(d distribution) []Metrics {
-	file, ok := configFiles[d.name]
-	if !ok {
-		return nil
+// rancher returns what k3s and RKE2 have in common.
+func (s *search) rancher(name, unit string) Distribution {
+	product := strings.ToLower(name)
+	config := ReadRancher(s.root, product)
+	server := config.DataDir + "/server"
+	etcdClient := client(server+"/tls/etcd/server-ca.crt", server+"/tls/etcd/client")
+
+	return Distribution{
+		Name:          name,
+		Diagnosed:     true,
+		Unit:          unit,
+		Program:       product,
+		Logs:          LogFiles{Runtime: config.DataDir + "/agent/containerd/containerd.log"},
+		Kubeconfigs:   []string{"/etc/rancher/" + product + "/" + product + ".yaml"},
+		PKI:           server + "/tls",
+		CA:            server + "/tls/server-ca.crt",
+		RuntimeSocket: cmp.Or(config.Socket, "/run/k3s/containerd/containerd.sock"),
+		Datastore:     config.Datastore,
+		StoreDir:      server + "/db",
+		EtcdData:      server + "/db/etcd",
+		Rancher:       config,
+
+		signs:       []string{server + "/tls/server-ca.crt", etcdClient.ca},
+		privateDir:  server,
+		subcommand:  "server",
+		etcdClients: []pair{etcdClient},
+		etcdConfig:  server + "/db/etcd/config",
 	}
-	p := &staticPod{flags: map[string]string{}}
-	s.configFile(s.host(s.inDataDir(file)), p.flags)
-	return p.metrics(append(slices.DeleteFunc(p.localURLs(), func(u string) bool { return Same(u, d.endpoint) }), d.endpoint))
 }
 
-// glob returns the first match of a pattern on the host, or the pattern itself if there is none.
-func (s *search) glob(pattern string) string {
-	pattern = s.host(pattern)
-	m, err := filepath.Glob(pattern)
-	if err != nil {
-		return pattern
+// k3s writes etcd's certificates and db/etcd/name whatever its datastore is (k3s#13728), so only the WAL proves an etcd.
+func (s *search) k3s() Distribution {
+	d := s.rancher(K3s, "k3s")
+	d.Logs.OpenRC = "/var/log/k3s.log"
+	d.hasIdleEtcdCerts = d.Datastore != EmbeddedEtcd && !s.exists(d.EtcdData+"/member/wal") && !s.closed(d.privateDir)
+	if !d.Rancher.KineTLS {
+		d.kineSocket = d.Rancher.DataDir + "/server/kine.sock"
 	}
-	for _, file := range m { // sorted
-		if strings.HasSuffix(pattern, "-key.pem") || !strings.HasSuffix(file, "-key.pem") { // "admin-*.pem" means the certificate
-			return file
-		}
-	}
-	return pattern
+	return d
 }
 
-func (s *search) exists(path string) bool {
-	_, err := os.Stat(s.host(path))
-	return err == nil
+func (s *search) rke2() Distribution {
+	d := s.rancher(RKE2, "rke2-server")
+	d.Manifests = d.Rancher.DataDir + "/agent/pod-manifests"
+	d.Logs.Kubelet = d.Rancher.DataDir + "/agent/logs/kubelet.log"
+	if d.Datastore != SQLite {
+		d.StoreDir = d.EtcdData
+	}
+	return d
+}
+
+// k0s follows pkg/constant and pkg/component/controller/apiserver.go.
+func (s *search) k0s() Distribution {
+	const unit = "k0scontroller"
+	dir := path.Join("/", cmp.Or(s.unitFlags(unit)["data-dir"], "/var/lib/k0s"))
+	etcdClient := client(dir+"/pki/etcd/ca.crt", dir+"/pki/apiserver-etcd-client")
+
+	d := Distribution{
+		Name:        "k0s",
+		Unit:        unit,
+		Program:     "k0s",
+		Kubeconfigs: []string{dir + "/pki/admin.conf"},
+		CA:          dir + "/pki/ca.crt",
+
+		signs:       []string{dir + "/pki/admin.conf", dir + "/db/state.db", etcdClient.ca},
+		subcommand:  "controller",
+		etcdClients: []pair{etcdClient},
+		kineSocket:  "/run/k0s/kine/kine.sock:2379",
+	}
+	if s.exists(dir+"/db/state.db") && !s.exists(dir+"/etcd/member") {
+		d.Datastore = SQLite
+	}
+	return d
+}
+
+// MicroK8s has a kine socket too, but it is served by a fork that fathom has not been tested with.
+func microK8sRecord() Distribution {
+	const dir = "/var/snap/microk8s/current"
+	return Distribution{
+		Name:        "MicroK8s",
+		Unit:        "snap.microk8s.daemon-kubelite",
+		Program:     "kubelite",
+		Kubeconfigs: []string{dir + "/credentials/client.config"},
+		CA:          dir + "/certs/ca.crt",
+		Datastore:   Dqlite,
+
+		signs: []string{dir + "/var/kubernetes/backend"},
+	}
+}
+
+func openShiftRecord() Distribution {
+	const resources = "/etc/kubernetes/static-pod-resources"
+	const etcdCA = resources + "/etcd-certs/configmaps/etcd-all-bundles/server-ca-bundle.crt"
+	return Distribution{
+		Name:        "OpenShift",
+		Unit:        "kubelet",
+		Program:     "kubelet",
+		Kubeconfigs: []string{resources + "/kube-apiserver-certs/secrets/node-kubeconfigs/localhost.kubeconfig"},
+
+		signs:       []string{resources + "/kube-apiserver-certs", resources + "/etcd-certs"},
+		etcdClients: []pair{client(etcdCA, resources+"/etcd-certs/secrets/etcd-all-certs/etcd-peer-*")},
+	}
+}
+
+// etcdClientsOnly are distributions of which fathom knows nothing but the way to etcd.
+var etcdClientsOnly = []Distribution{
+	{Name: "minikube", etcdClients: []pair{
+		client("/var/lib/minikube/certs/etcd/ca.crt", "/var/lib/minikube/certs/apiserver-etcd-client"),
+		client("/var/lib/minikube/certs/etcd/ca.crt", "/var/lib/minikube/certs/etcd/healthcheck-client"),
+	}},
+	{Name: "Canonical Kubernetes", etcdClients: []pair{
+		client("/var/snap/k8s/common/var/lib/etcd/ca.crt", "/var/snap/k8s/common/var/lib/etcd/server"),
+	}},
+	{Name: "Talos", etcdClients: []pair{client("/system/secrets/etcd/ca.crt", "/system/secrets/etcd/admin")}},
+	{Name: "kops", etcdEndpoint: "https://127.0.0.1:4001", etcdClients: []pair{
+		client("/srv/kubernetes/kube-apiserver/etcd-ca.crt", "/srv/kubernetes/kube-apiserver/etcd-client"),
+		client("/etc/kubernetes/pki/kube-apiserver/etcd-ca.crt", "/etc/kubernetes/pki/kube-apiserver/etcd-client"),
+	}},
 }

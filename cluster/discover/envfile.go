@@ -4,14 +4,10 @@ import (
 	"strings"
 )
 
-// envFiles are the environment files of etcd's systemd services: those of Kubespray and KubeKey, and of Debian's
-// etcd-server.
-var envFiles = []string{"/etc/etcd.env", "/etc/default/etcd"}
-
 // service finds an etcd that runs as a service on the host, from its environment file. Anything not in the file has
 // etcd's default.
-func (s *search) service() *Found {
-	for _, name := range envFiles {
+func (s *search) service(node Node) *Found {
+	for _, name := range node.collect(func(d Distribution) []string { return []string{d.etcdEnv} }) {
 		file := s.host(name)
 		s.tried = append(s.tried, file)
 		b, err := readBounded(file)
@@ -20,12 +16,7 @@ func (s *search) service() *Found {
 			continue
 		}
 		env := parseEnv(string(b))
-		p := &staticPod{file: file, flags: map[string]string{}}
-		for name, value := range env {
-			if flag, ok := strings.CutPrefix(name, "ETCD_"); ok {
-				p.flags[strings.ToLower(strings.ReplaceAll(flag, "_", "-"))] = value
-			}
-		}
+		p := &staticPod{file: file, flags: flagsOfEnv(env)}
 		list := p.localURLs()
 		if len(list) == 0 {
 			list = []string{"http://127.0.0.1:2379"}

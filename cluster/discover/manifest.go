@@ -19,20 +19,23 @@ import (
 // RecoveryDir is where a recovery parks kubeadm's manifests. They still say how to reach etcd.
 const RecoveryDir = "/etc/kubernetes/fathom-recovery"
 
-// manifestDirs are the directories with static pods of kubeadm and kind, and of RKE2.
-var manifestDirs = []string{"/etc/kubernetes/manifests", "/var/lib/rancher/rke2/agent/pod-manifests"}
-
 // maxManifest is how much of a manifest is read, in bytes.
 const maxManifest = 1 << 20
 
 // manifests reads etcd.yaml and kube-apiserver.yaml. The API server's flags contain the endpoints, the client
 // certificate and the prefix. etcd's own flags contain the URL that it advertises, which is the one in the member list.
-func (s *search) manifests() *Found {
-	for _, dir := range manifestDirs {
-		dir = s.inDataDir(dir)
+func (s *search) manifests(node Node) *Found {
+	dirs := node.collect(func(d Distribution) []string {
+		if d.Datastore == SQLite { // --etcd-servers is then a relative path to kine's socket
+			return nil
+		}
+		return []string{d.Manifests}
+	})
+
+	for _, dir := range dirs {
 		etcd := s.manifest(dir, "etcd")
 		api := s.manifest(dir, "kube-apiserver")
-		if dir == manifestDirs[0] && s.exists(RecoveryDir) {
+		if dir == kubeadmRecord().Manifests && s.exists(RecoveryDir) {
 			etcd = cmp.Or(etcd, s.manifest(RecoveryDir, "etcd"))
 			api = cmp.Or(api, s.manifest(RecoveryDir, "kube-apiserver"))
 		}
@@ -160,6 +163,9 @@ func (s *search) configFile(file string, flags map[string]string) {
 		return
 	}
 	var c struct {
+		Name      string `json:"name"`
+		DataDir   string `json:"data-dir"`
+		Peer      string `json:"initial-advertise-peer-urls"`
 		Metrics   string `json:"listen-metrics-urls"`
 		Listen    string `json:"listen-client-urls"`
 		Advertise string `json:"advertise-client-urls"`
@@ -174,6 +180,7 @@ func (s *search) configFile(file string, flags map[string]string) {
 		return
 	}
 	for name, value := range map[string]string{
+		"name": c.Name, "data-dir": c.DataDir, "initial-advertise-peer-urls": c.Peer,
 		"listen-metrics-urls": c.Metrics, "listen-client-urls": c.Listen, "advertise-client-urls": c.Advertise,
 		"cert-file": c.TLS.Cert, "key-file": c.TLS.Key, "trusted-ca-file": c.TLS.CA,
 	} {

@@ -13,17 +13,6 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// Datastore is where k3s or RKE2 keeps the cluster's objects.
-type Datastore string
-
-// The datastores.
-const (
-	UnknownDatastore  Datastore = ""
-	EmbeddedEtcd      Datastore = "etcd"
-	SQLite            Datastore = "SQLite"
-	ExternalDatastore Datastore = "external"
-)
-
 // Rancher is the configuration of a k3s or RKE2 server, with paths of the node. It holds no token or password.
 type Rancher struct {
 	DataDir     string
@@ -33,6 +22,7 @@ type Rancher struct {
 	NodeName    string
 	Socket      string // of an external container runtime
 	Agentless   bool   // the server runs no kubelet
+	KineTLS     bool   `json:",omitempty"`
 
 	InvalidFiles []string `json:",omitempty"` // configuration files that cannot be parsed
 }
@@ -55,6 +45,7 @@ func ReadRancher(hostRoot, product string) Rancher {
 		NodeName:  settings["node-name"],
 		Socket:    strings.TrimPrefix(settings["container-runtime-endpoint"], "unix://"),
 		Agentless: enabled("disable-agent"),
+		KineTLS:   enabled("kine-tls"),
 
 		InvalidFiles: invalidFiles,
 	}
@@ -117,21 +108,6 @@ func (s *search) rancherSettings(product string) (settings map[string]string, in
 	return settings, invalidFiles
 }
 
-// unitFlags returns the flags that the installer wrote into a systemd unit or an OpenRC script.
-func (s *search) unitFlags(unit string) (flags map[string]string) {
-	service := "/etc/systemd/system/" + unit + ".service"
-	unquote := strings.NewReplacer("\\\n", " ", `'`, "", `"`, "")
-	for _, file := range s.readMatching("/etc/init.d/"+unit, service, service+".d/*.conf") {
-		for line := range strings.Lines(unquote.Replace(file.text)) {
-			name, command, _ := strings.Cut(strings.TrimSpace(line), "=")
-			if name == "ExecStart" || name == "command_args" {
-				flags = ParseFlags(strings.Fields(command))
-			}
-		}
-	}
-	return flags
-}
-
 // nodeFile is a file with its path on the node.
 type nodeFile struct{ path, text string }
 
@@ -150,15 +126,4 @@ func (s *search) readMatching(patterns ...string) (found []nodeFile) {
 		}
 	}
 	return found
-}
-
-// inDataDir moves a default path of k3s or RKE2 to the configured data-dir. Other paths are unchanged.
-func (s *search) inDataDir(file string) string {
-	within, ok := strings.CutPrefix(file, RancherDir)
-	if !ok {
-		return file
-	}
-
-	product, rest, _ := strings.Cut(within, "/")
-	return path.Join(ReadRancher(s.root, product).DataDir, rest)
 }

@@ -60,7 +60,7 @@ func TestRancherDatastore(t *testing.T) {
 
 func TestEtcdIsFoundInTheDataDir(t *testing.T) {
 	files := map[string]string{"etc/rancher/k3s/config.yaml": "data-dir: /data"}
-	for _, name := range []string{"tls/etcd/server-ca.crt", "tls/etcd/client.crt", "tls/etcd/client.key", "db/etcd/name"} {
+	for _, name := range []string{"tls/etcd/server-ca.crt", "tls/etcd/client.crt", "tls/etcd/client.key", "db/etcd/member/wal/0.wal"} {
 		files["data/server/"+name] = ""
 	}
 

@@ -119,7 +119,7 @@ func withoutScreen(ctx context.Context, f *flags, why error) error {
 
 	h := host.Find(c)
 	if h == nil {
-		return views.ErrNoHost
+		return host.WhyNotFound(c)
 	}
 	reportOf(outage.Explain(h.Look(ctx))).print()
 	return nil

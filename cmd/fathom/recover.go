@@ -123,7 +123,7 @@ func recoverNode(ctx context.Context, f *flags, request recovery.Request, onlyPl
 	defer c.Close()
 	n := recovery.Node{Host: host.Find(c), Cluster: c, Worker: backup.Self(app.WorkerCommand), WorkDir: f.workDir}
 	if n.Host == nil {
-		return views.ErrNoHost
+		return host.WhyNotFound(c)
 	}
 	if err := (&views.Env{Cluster: c}).Lacks(views.Etcd); err != nil && n.Distribution == host.Kubeadm {
 		return err

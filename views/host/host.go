@@ -175,6 +175,8 @@ func (p *node) logs() tea.Cmd {
 		return nil
 	case row.Name == p.report.Kubelet, row.Name == outage.Node:
 		return views.Toast("kubelet logs are in journald; run journalctl -u "+p.report.Kubelet, false)
+	case row.Name == host.Etcd && p.report.EtcdUnit != nil:
+		return views.Toast("etcd logs are in journald; run journalctl -u etcd", false)
 	case !slices.Contains(host.Components, row.Name):
 		return views.Toast("logs are only available for etcd and Kubernetes components", false)
 	}

@@ -91,7 +91,11 @@ var certificateFlag = regexp.MustCompile(`(cert-?file|ca-?file|certificate(-auth
 
 // flagged returns the certificates that the components are told to use. Kubespray keeps some outside of the PKI folder.
 func (e *Evidence) flagged() (files []string) {
-	for _, m := range e.Files {
+	all := e.Files
+	if unit := e.EtcdUnit.settings(); unit != nil {
+		all = append(slices.Clone(all), *unit)
+	}
+	for _, m := range all {
 		for flag, file := range m.Paths {
 			if certificateFlag.MatchString(flag) {
 				files = append(files, file)
@@ -127,7 +131,7 @@ func clientCertificate(kubeconfig []byte) []byte {
 // users returns who uses a file.
 func (l *looking) users(file string) (by []string) {
 	for _, c := range Components {
-		m := l.Manifest(c)
+		m := l.settingsOf(c)
 		if m == nil {
 			continue
 		}

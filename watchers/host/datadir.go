@@ -7,7 +7,7 @@ func (h *Host) EtcdDataDir() string {
 
 	dir := l.DataDir()
 	if h.Distribution != Kubeadm {
-		dir = h.EtcdData + "/etcd"
+		dir = h.etcdData
 	}
 
 	if !h.Exists(dir+"/member") && !h.closed(dir) && !h.closed(h.EtcdData) {

@@ -61,7 +61,7 @@ func (m Member) SharesPeerURL(other Member) bool { return shares(m.PeerURLs, oth
 // IsLocal reports whether a member is the one of this node. The name only counts if no member has this node's peer URL,
 // as after a restore without --initial-advertise-peer-urls.
 func (e *Evidence) IsLocal(m Member) bool {
-	manifest := e.Manifest(Etcd)
+	manifest := e.settingsOf(Etcd)
 	if manifest == nil {
 		return false
 	}

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -16,14 +17,15 @@ import (
 	"time"
 
 	"fathom/cluster"
+	"fathom/cluster/discover"
 	"fathom/internal/bounded"
 )
 
-// The distributions that are recognised.
+// The distributions that are diagnosed.
 const (
-	Kubeadm = "kubeadm"
-	K3s     = "k3s"
-	RKE2    = "RKE2"
+	Kubeadm = discover.Kubeadm
+	K3s     = discover.K3s
+	RKE2    = discover.RKE2
 )
 
 // The components of a control plane, by the names of their programs.
@@ -46,39 +48,26 @@ type Host struct {
 	lastWork atomic.Pointer[Work]
 }
 
-// Find returns the control-plane node below --host-root, or nil if that is none. It only reads files.
+// Find returns the control-plane node below --host-root, or nil if there is none that can be diagnosed. It only reads files.
 func Find(c *cluster.Cluster) *Host {
 	root := cmp.Or(c.Options().Etcd.HostRoot, "/")
-	var found []*Host
-	for _, layout := range []Layout{rancherLayout(root, K3s), rancherLayout(root, RKE2), kubeadmLayout} {
-		h := &Host{Layout: layout, root: root, cluster: c}
-		signs := []string{h.CA}
-		if h.Distribution == Kubeadm { // a worker has the folders too
-			signs = []string{h.PKI + "/apiserver.crt", h.Manifests + "/kube-apiserver.yaml", h.Manifests + "/etcd.yaml", RecoveryDir}
-		}
-		if slices.ContainsFunc(signs, func(f string) bool { return h.Exists(f) || h.Distribution != Kubeadm && h.closed(filepath.Dir(h.PKI)) }) {
-			found = append(found, h)
-		}
-	}
-
-	if len(found) == 0 {
+	d := discover.ReadNode(root).InUse
+	if d == nil || !d.Diagnosed {
 		return nil
 	}
-	return slices.MaxFunc(found, func(a, b *Host) int { return cmp.Compare(a.signsOfUse(), b.signsOfUse()) })
+	return &Host{Layout: layoutOf(*d), root: root, cluster: c}
 }
 
-// signsOfUse tells the distribution in use from what another has left behind.
-func (h *Host) signsOfUse() int {
-	l := h.begin()
-	l.processes()
+// ErrNotFound is for a machine on which no distribution was recognised.
+var ErrNotFound = errors.New("this machine is not a kubeadm, k3s or RKE2 control-plane node; run fathom on one, or pass --host-root")
 
-	switch {
-	case l.Process(h.KubeletProgram()) != nil:
-		return 2
-	case h.Exists(h.EtcdData):
-		return 1
+// WhyNotFound says in one line why [Find] returns nil. It reads files.
+func WhyNotFound(c *cluster.Cluster) error {
+	d := discover.ReadNode(c.Options().Etcd.HostRoot).InUse
+	if d == nil || d.Diagnosed {
+		return ErrNotFound
 	}
-	return 0
+	return fmt.Errorf("fathom cannot diagnose or recover %s nodes; for this node's logs, run journalctl -u %s", d.Name, d.Unit)
 }
 
 // Serves reports whether the cluster that fathom is connected to is this node's, or there is none. It reads files.
@@ -100,7 +89,10 @@ func (h *Host) HasEtcd() bool {
 		text = aside
 	}
 	m := h.manifest("", text)
-	own := append(m.URLs("listen-client-urls"), m.URLs("advertise-client-urls")...)
+	if len(text) == 0 {
+		m.Flags = discover.ReadEtcdUnit(h.root)
+	}
+	own := m.clientURLs()
 	return slices.ContainsFunc(e.Members(), func(m *cluster.Member) bool { return shares([]string{m.Endpoint}, own) })
 }
 
@@ -153,6 +145,7 @@ type Evidence struct {
 	Disks         []Disk
 	Certificates  []Certificate
 	Store         Store
+	EtcdUnit      *EtcdUnit `json:",omitempty"`
 	Recovery      *Recovery
 	Snapshot      Snapshot          `json:",omitzero"` // the newest of k3s or RKE2
 	Unknown       map[string]string // why something could not be read, by one of the constants below
@@ -212,7 +205,7 @@ func (h *Host) lookWithin(ctx context.Context, timeout time.Duration) *Evidence 
 		defer cancel()
 		l.readNode(fresh)
 	})
-	for _, ask := range []func(context.Context){l.health, l.checkEndpoints, l.etcd, l.credentials} {
+	for _, ask := range []func(context.Context){l.health, l.checkEndpoints, l.etcd, l.probeEtcdUnit, l.credentials} {
 		wg.Go(func() { ask(asking) })
 	}
 	wg.Wait()
@@ -229,6 +222,7 @@ func (h *Host) lookWithin(ctx context.Context, timeout time.Duration) *Evidence 
 	reading, stop := context.WithTimeout(ctx, timeout)
 	defer stop()
 	l.readServiceLogs(reading)
+	l.readEtcdJournal(reading)
 	l.statErrorPaths()
 	l.findBadKeyPairs()
 	if l.hasFailingProbe() || l.Work.fails() {

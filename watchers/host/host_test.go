@@ -271,8 +271,9 @@ func TestDisksOfK3s(t *testing.T) {
 	n := &testNode{t: t, root: t.TempDir()}
 	n.write("/etc/rancher/k3s/config.yaml", "data-dir: /data")
 	n.write("/data/agent/etc/kubelet.conf.d/10.conf", "podLogsDir: /logs/")
+	n.write("/data/server/tls/server-ca.crt", "")
 
-	l := (&Host{root: n.root, Layout: rancherLayout(n.root, K3s)}).begin()
+	l := (&Host{root: n.root, Layout: layoutOf(*discover.ReadNode(n.root).InUse)}).begin()
 	l.readKubeletConfig()
 	want := []string{"/data/server/db", "/var/lib/kubelet", "/var/lib/containerd", "/var/log", "/logs", "/data/agent/containerd"}
 	if got := l.diskPaths(); !slices.Equal(got, want) {
@@ -301,7 +302,8 @@ func TestEtcdWithAHealthProbe(t *testing.T) {
 func TestInvalidDropIn(t *testing.T) {
 	const file = "/etc/rancher/rke2/config.yaml.d/50.yaml"
 	n := &testNode{t: t, root: t.TempDir()}
-	h := &Host{root: n.root, Layout: rancherLayout(n.root, RKE2)}
+	n.write("/var/lib/rancher/rke2/server/tls/server-ca.crt", "")
+	h := &Host{root: n.root, Layout: layoutOf(*discover.ReadNode(n.root).InUse)}
 
 	for text, want := range map[string][]string{"token: [": {file}, "token: x": nil, "# empty": nil} {
 		n.write(file, text)

@@ -19,39 +19,36 @@ type Layout struct {
 	CA           string // the cluster's
 	Kubeconfigs  []string
 	Socket       string           // of the container runtime, unless the kubelet names another
-	EtcdData     string           // unless the manifest names another folder
+	EtcdData     string           // the datastore's directory, unless the manifest names another
 	Rancher      discover.Rancher `json:",omitzero"`
+	Program      string           `json:",omitempty"` // of the unit, if its name differs
+
+	logFiles   discover.LogFiles
+	etcdData   string // etcd's own directory; on k3s, EtcdData is the one above
+	etcdAsUnit bool
 }
 
-var kubeadmLayout = Layout{
-	Distribution: Kubeadm,
-	Manifests:    "/etc/kubernetes/manifests",
-	Kubelet:      "kubelet",
-	PKI:          "/etc/kubernetes/pki",
-	CA:           "/etc/kubernetes/pki/ca.crt",
-	Kubeconfigs:  []string{"/etc/kubernetes/*.conf"},
-	Socket:       "/run/containerd/containerd.sock",
-	EtcdData:     "/var/lib/etcd",
-}
-
-func rancherLayout(root, distribution string) Layout {
-	product := strings.ToLower(distribution)
-	config := discover.ReadRancher(root, product)
+func layoutOf(d discover.Distribution) Layout {
 	layout := Layout{
-		Distribution: distribution,
-		Kubelet:      product,
-		PKI:          config.DataDir + "/server/tls",
-		CA:           config.DataDir + "/server/tls/server-ca.crt",
-		Kubeconfigs:  []string{"/etc/rancher/" + product + "/" + product + ".yaml"},
-		Socket:       cmp.Or(config.Socket, "/run/k3s/containerd/containerd.sock"),
-		EtcdData:     config.DataDir + "/server/db",
-		Rancher:      config,
+		Distribution: cmp.Or(d.Base, d.Name),
+		Manifests:    d.Manifests,
+		Kubelet:      d.Unit,
+		PKI:          d.PKI,
+		CA:           d.CA,
+		Kubeconfigs:  d.Kubeconfigs,
+		Socket:       d.RuntimeSocket,
+		EtcdData:     d.StoreDir,
+		Rancher:      d.Rancher,
+		logFiles:     d.Logs,
+		etcdData:     d.EtcdData,
+		etcdAsUnit:   d.EtcdAsUnit,
 	}
 
-	if distribution == RKE2 {
-		layout.Kubelet = "rke2-server"
-		layout.Manifests = config.DataDir + "/agent/pod-manifests"
-		layout.EtcdData += "/etcd"
+	if d.Program != d.Unit {
+		layout.Program = d.Program
+	}
+	if layout.Distribution == Kubeadm { // those of the components are beside the administrator's
+		layout.Kubeconfigs = []string{path.Dir(d.Kubeconfigs[0]) + "/*.conf"}
 	}
 	return layout
 }
@@ -84,5 +81,5 @@ func (h *Host) newestSnapshot() (newest Snapshot) {
 
 // checkRancherConfig parses the configuration again, because a file may have been edited since Find.
 func (l *looking) checkRancherConfig() {
-	l.Evidence.Rancher.InvalidFiles = rancherLayout(l.root, l.Host.Distribution).Rancher.InvalidFiles
+	l.Evidence.Rancher.InvalidFiles = discover.ReadRancher(l.root, l.Host.KubeletProgram()).InvalidFiles
 }

@@ -82,6 +82,7 @@ func (l *looking) manifests() {
 			l.Aside = append(l.Aside, file)
 		}
 	}
+	l.findEtcdUnit()
 }
 
 var flagLine = regexp.MustCompile(`^[\s"'-]*?--([\w-]+)`)
@@ -177,7 +178,7 @@ func (m *Manifest) URLs(flag string) []string {
 
 // DataDir returns the folder of the node in which etcd keeps its data.
 func (e *Evidence) DataDir() string {
-	if m := e.Manifest(Etcd); m != nil && m.Paths["data-dir"] != "" {
+	if m := e.settingsOf(Etcd); m != nil && m.Paths["data-dir"] != "" {
 		return m.Paths["data-dir"]
 	}
 	return e.EtcdData

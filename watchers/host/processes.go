@@ -35,7 +35,7 @@ func (e *Evidence) Process(name string) *Process {
 }
 
 // KubeletProgram is the name of the process that the kubelet runs in or, on RKE2, that starts it.
-func (l Layout) KubeletProgram() string { return strings.TrimSuffix(l.Kubelet, "-server") }
+func (l Layout) KubeletProgram() string { return cmp.Or(l.Program, l.Kubelet) }
 
 func (l *looking) processes() {
 	l.HasKubelet = l.Host.Distribution != Kubeadm || l.Exists(KubeletFlagsFile) || l.Exists(kubeletConfigFile)
@@ -59,6 +59,9 @@ func (l *looking) processes() {
 		}
 		flags := discover.ParseFlags(args)
 		if m := l.Manifest(Etcd); name == Etcd && m != nil && flags["name"] != m.Flags["name"] && flags["data-dir"] != m.Flags["data-dir"] { // a second one
+			continue
+		}
+		if name == Etcd && l.isOfOtherEtcdUnit(p.PID) {
 			continue
 		}
 		stat, err := p.Stat()

@@ -55,23 +55,23 @@ func (l *looking) readServiceLogs(ctx context.Context) {
 	}
 
 	l.Services = map[string]Service{}
-	agent := l.Host.Rancher.DataDir + "/agent"
+	files := l.Host.logFiles
 
-	if l.Host.Distribution == K3s && l.Exists("/etc/init.d/k3s") { // OpenRC
-		l.readLogFile(l.Host.Kubelet, "/var/log/k3s.log")
+	if files.OpenRC != "" && l.Exists("/etc/init.d/"+l.Host.Kubelet) {
+		l.readLogFile(l.Host.Kubelet, files.OpenRC)
 	} else {
 		l.readJournal(ctx, l.Host.Kubelet)
 	}
-	if l.Host.Distribution == RKE2 {
-		l.readLogFile("kubelet", agent+"/logs/kubelet.log")
+	if files.Kubelet != "" {
+		l.readLogFile("kubelet", files.Kubelet)
 	}
 
 	switch {
 	case l.Runtime.Down == "":
-	case l.Host.Distribution == Kubeadm:
+	case files.Runtime == "":
 		l.readJournal(ctx, l.Runtime.Unit())
 	default:
-		l.readLogFile(l.Runtime.Unit(), agent+"/containerd/containerd.log")
+		l.readLogFile(l.Runtime.Unit(), files.Runtime)
 	}
 }
 

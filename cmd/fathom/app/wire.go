@@ -96,8 +96,12 @@ func watchMember(env *views.Env) {
 func PrepareWatch(env *views.Env) (start func()) {
 	node := host.Find(env.Cluster)
 	serves := node != nil && node.Serves()
+	noHost := host.WhyNotFound(env.Cluster)
 
-	return func() { startWatchers(env, node, serves) }
+	return func() {
+		env.NoHost = noHost
+		startWatchers(env, node, serves)
+	}
 }
 
 func startWatchers(env *views.Env, node *host.Host, serves bool) {
