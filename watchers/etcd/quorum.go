@@ -163,7 +163,7 @@ func (m *model) complete() bool {
 }
 
 // kine says why there is no Raft state to show.
-const kine = "this is kine, an etcd API shim for other databases: it has no members and no Raft"
+const kine = "this is kine: no Raft and no members, only etcd's API on another database"
 
 // judge returns the state of the source. The caller holds m.mu.
 func (m *model) judge(s *Snapshot, now time.Time) feed.State {
