@@ -115,6 +115,8 @@ func judgeAPI(err error, s metav1.Status) Verdict {
 		v.Status, v.Message = Denied, "login needed: the API server rejected the credentials: "+err.Error()+"; "+cluster.LoginNeeded.NextStep()
 	case cluster.FailureOf(err) == cluster.Throttled:
 		v.Message = cluster.Explain(err)
+	case IsUnserved(err):
+		v.Message = "the API server does not serve this resource or subresource; " + cluster.NotServed.NextStep()
 	case apierrors.IsNotFound(err):
 		v.Status, v.Message = Conflict, "Already deleted."
 	case apierrors.IsConflict(err), s.Code == http.StatusPreconditionFailed:

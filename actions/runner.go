@@ -159,6 +159,9 @@ func (r *Runner) Preflight(ctx context.Context, a Action, t Target) (Decision, e
 	}
 	var reasons []string // one for each thing, even if it takes several permissions
 	for _, p := range a.Permission(t) {
+		if err := r.checkServed(ctx, p); err != nil {
+			return Decision{Reason: err.Error()}, nil
+		}
 		may, err := r.cluster.Kube().Can(ctx, p)
 		if err != nil {
 			return Decision{}, err // the error says what was asked

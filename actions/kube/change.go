@@ -251,6 +251,9 @@ func patchObject(ctx context.Context, c *cluster.Cluster, r actions.Request, sub
 	o, err := send(ctx, c, r, patch, func(api rest.Interface) *rest.Request {
 		return api.Patch(types.MergePatchType).AbsPath(r.Target.Path(subresource)...)
 	})
+	if subresource != "" && actions.IsUnserved(err) {
+		return nil, actions.RefuseUnserved(r.Target.Resource, subresource)
+	}
 	if err == nil && subresource == "scale" {
 		return explicit(o), nil
 	}

@@ -207,6 +207,7 @@ func TestAnswers(t *testing.T) {
 		{"forbidden", 403, "Forbidden", "", "cannot delete", actions.Denied, "denied by the API server"},
 		{"unauthorized", 401, "Unauthorized", "", "token expired", actions.Denied, "credentials"},
 		{"gone", 404, "NotFound", "", "not found", actions.Conflict, "Already deleted."},
+		{"not served", 404, "NotFound", "", unservedMessage, actions.Failed, "does not serve"},
 		{"too many requests", 429, "TooManyRequests", "", "later", actions.Failed, "later"},
 		{"a webhook that is away", 500, "InternalError", "", "failed calling webhook", actions.Failed, "webhook"},
 		{"gateway timeout", 504, "Timeout", "", "the server was slow", actions.Unknown, "not marked for deletion"},
