@@ -111,7 +111,7 @@ func (m *Model) drawPane(a draw.Area, r draw.Rect, p pane.Pane, frame paneFrame)
 	// Draw the pane first: its title (which lines, how many match) is only known afterwards.
 	inner := a.Sub(draw.Rect{X: 1, Y: 1, W: a.W() - 2, H: a.H() - 2})
 	p.Draw(inner, focused && m.overlay == nil)
-	t := p.Title()
+	t := pane.TitleOf(p)
 	style := theme.Dim
 	if focused {
 		style = theme.Title

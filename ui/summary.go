@@ -13,7 +13,7 @@ const summaryIndent = len("> placement ")
 
 // drawSummary draws a pane that has shrunk to one line. Its state is shown unless it is live and complete.
 func (m *Model) drawSummary(a draw.Area, p pane.Pane, frame paneFrame) {
-	title, end := p.Title(), a.W()
+	title, end := pane.TitleOf(p), a.W()
 
 	if state := p.State(); state.Phase != feed.Live || state.Partial {
 		spans, _ := stateSpans(state, m.o.Theme, m.o.Now(), a.W()/3)

@@ -120,6 +120,10 @@ func (c *Catalog) Missing(namespace, before string) tea.Cmd {
 			return pane.GoneMsg{Namespace: namespace, Instead: before}
 		}
 		c.env.Memory.Favour(namespace)
+		if !c.env.isSaved() {
+			c.hideUnreadable(ctx, []string{namespace})
+			c.env.TryChosenNamespaces()
+		}
 		return nil
 	})
 }

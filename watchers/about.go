@@ -72,6 +72,7 @@ func (h *Hub) awaitRows(ctx context.Context, key Key) ([]feed.Row, error) {
 	switch level := state.Gap("").Level; {
 	case level == coverage.Forbidden:
 		err = apierrors.NewForbidden(key.GVR.GroupResource(), "", errors.New("cannot list all "+key.resource()))
+		err = coverage.ReadOnlyIn(state.ReadIn, err)
 	case level == coverage.NotServed:
 		err = apierrors.NewNotFound(key.GVR.GroupResource(), "")
 	case level == coverage.NotCollected:

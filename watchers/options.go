@@ -36,8 +36,8 @@ type Options struct {
 	// Silence is how long a watch may receive nothing before it is reopened. Default: 2.5 minutes, because the API
 	// server sends a bookmark every minute.
 	Silence time.Duration
-	// FallbackNamespaces are tried first if listing all namespaces together is denied: the kubeconfig's namespace, and
-	// favourites.
+	// FallbackNamespaces are tried first if listing all namespaces together is denied: the kubeconfig's namespace.
+	// See also [Hub.SetRemembered].
 	FallbackNamespaces []string
 	// Client creates the HTTP client for a configuration, such as cluster.Kube.ClientFor. Default: rest.HTTPClientFor,
 	// which does not support credential plugins.

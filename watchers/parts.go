@@ -1,6 +1,7 @@
 package watchers
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -53,33 +54,58 @@ func (s *source) fallBack(ctx context.Context) {
 		return
 	}
 	s.mu.Lock()
+	s.denial = ctx
+	s.mu.Unlock()
+	s.addParts(names, total, maxParts)
+}
+
+// addParts starts parts for namespaces that have none, up to limit in all. It does nothing unless the cluster-wide list is denied.
+// total is the number of namespaces in the selection, or 0 if that has not changed.
+func (s *source) addParts(names []string, total, limit int) (added bool) {
+	s.mu.Lock()
+	ctx := s.denial
+	if ctx == nil {
+		s.mu.Unlock()
+		return false
+	}
 	u := s.union
 	if u == nil && len(names) > 0 {
 		u = &union{src: s}
 		s.union = u
 	}
-	var fresh []*part
 	if u != nil {
-		u.total = max(total, len(u.parts))
 		for _, name := range names {
-			if len(u.parts) < maxParts && !slices.ContainsFunc(u.parts, func(p *part) bool { return p.namespace == name }) {
-				p := newPart(s, name)
-				u.parts = append(u.parts, p)
-				fresh = append(fresh, p)
+			if len(u.parts) < limit && !slices.ContainsFunc(u.parts, func(p *part) bool { return p.namespace == name }) {
+				u.parts, added = append(u.parts, s.startPart(ctx, name)), true
 			}
 		}
+		u.total = max(cmp.Or(total, u.total), len(u.parts))
 	}
 	s.mu.Unlock()
-	for _, p := range fresh {
-		pctx, cancel := context.WithCancel(ctx)
-		p.end = cancel
-		s.hub.g.Go("source "+s.key.resource()+" in "+p.namespace, func(context.Context) { defer cancel(); p.run(pctx) })
-	}
 	s.status.set(func() {
-		if s.status.fallback = u != nil; u != nil {
-			s.status.union = u.state
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if s.denial == nil { // reunited meanwhile
+			return
+		}
+		if s.status.fallback = s.union != nil; s.union != nil {
+			s.status.union = s.union.state
 		}
 	})
+	return added
+}
+
+// startPart is called with the source's lock.
+func (s *source) startPart(ctx context.Context, namespace string) *part {
+	if !slices.Contains(Named(s.key.Namespace), namespace) {
+		ctx = asGuess(ctx)
+	}
+
+	p := newPart(s, namespace)
+	ctx, p.end = context.WithCancel(ctx)
+	s.hub.g.Go("source "+s.key.resource()+" in "+namespace, func(context.Context) { defer p.end(); p.run(ctx) })
+
+	return p
 }
 
 func newPart(s *source, namespace string) *part {
@@ -95,7 +121,7 @@ func newPart(s *source, namespace string) *part {
 func (s *source) reunite() {
 	s.mu.Lock()
 	u := s.union
-	s.union = nil
+	s.union, s.denial = nil, nil
 	s.mu.Unlock()
 	if u == nil {
 		return
@@ -168,7 +194,7 @@ func (u *union) state(own feed.State) feed.State {
 		}
 		if out.Partial {
 			out.Lacks = coverage.Forbidden
-			out.SomeNamespaces = true
+			out.SomeNamespaces, out.ReadIn = true, coverage.ReadableOf(names)
 		}
 		if unlisted { // and another namespace is stale
 			out.Lacks = coverage.Failed
@@ -198,7 +224,7 @@ func unionNote(resource string, names []string, tried, total int) string {
 	if total > tried {
 		list += fmt.Sprintf(" (%d of %d namespaces tried)", tried, total)
 	}
-	return "only " + list + ": forbidden to list " + resource + " in all namespaces"
+	return "only " + list + ": forbidden to list " + resource + " cluster-wide"
 }
 
 // maxNamed is how many namespaces a note names.
@@ -302,14 +328,16 @@ type spaces struct {
 	list  []string
 	more  int         // how many there are beyond the list
 	known atomic.Bool // the list has all
+
+	remembered atomic.Pointer[[]string] // see [Hub.SetRemembered]
 }
 
 // maxSpaces is how many namespaces are searched for those that match a pattern.
 const maxSpaces = 2000
 
 // names returns the namespaces of a selection that should be tried, at most maxParts: first those that it names, then
-// those in the options, then as many as can be listed. total is the number of namespaces in the selection, as far as is
-// known. All sources together ask the server at most once per Options.DeniedRetry.
+// those in the options and the remembered ones, then as many as can be listed. total is the number of namespaces in the
+// selection, as far as is known. All sources together ask the server at most once per Options.DeniedRetry.
 func (n *spaces) names(ctx context.Context, h *Hub, selection string) (names []string, total int) {
 	ctx = Uncached(ctx) // the list is kept here
 
@@ -325,7 +353,9 @@ func (n *spaces) names(ctx context.Context, h *Hub, selection string) (names []s
 		}
 		n.known.Store(err == nil && n.more == 0)
 	}
-	for _, name := range slices.Concat(Named(selection), h.opt.FallbackNamespaces, n.list) {
+	isDeleted := func(name string) bool { return n.known.Load() && !slices.Contains(n.list, name) }
+	remembered := slices.DeleteFunc(h.Remembered(), isDeleted)
+	for _, name := range slices.Concat(Named(selection), h.opt.FallbackNamespaces, remembered, n.list) {
 		if name != "" && Selects(selection, name) && !slices.Contains(names, name) {
 			names = append(names, name)
 		}

@@ -173,7 +173,7 @@ func TestFallBackToSingleNamespaces(t *testing.T) {
 				t.Errorf("rows %s", where(s))
 			}
 			s = testwatch.Eventually(t, f, "a note", func(s *feed.Snapshot) bool {
-				return s.State.Why == "only shop, data: forbidden to list "+key.GVR.Resource+" in all namespaces"
+				return s.State.Why == "only shop, data: forbidden to list "+key.GVR.Resource+" cluster-wide"
 			})
 			if s.State.Phase != feed.Live || !s.State.Partial {
 				t.Errorf("%+v", s.State)
@@ -299,7 +299,7 @@ func testManyNamespaces(t *testing.T) {
 	})
 	h := hubOf(r.a, calm(Options{FallbackNamespaces: []string{"ns29", "ns28"}}))
 	s := testwatch.Eventually(t, h.Open(podsKey(), feed.Query{}), "twenty", testwatch.Live(maxParts))
-	if s.State.Why != "only ns29, ns28, ns00 and 17 more (20 of 30 namespaces tried): forbidden to list pods in all namespaces" {
+	if s.State.Why != "only ns29, ns28, ns00 and 17 more (20 of 30 namespaces tried): forbidden to list pods cluster-wide" {
 		t.Errorf("%q", s.State.Why)
 	}
 	if got := where(s); !strings.Contains(got, "ns29/p") || !strings.Contains(got, "ns17/p") || strings.Contains(got, "ns18/p") {

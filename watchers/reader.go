@@ -101,7 +101,7 @@ func ListerOf(r Reader) cluster.Lister {
 
 // GapOf describes the outcome of a read for users.
 func GapOf(resource string, err error) coverage.Gap {
-	gap := coverage.Gap{Resource: resource, Level: coverage.LevelOf(err), Covered: coverage.CoveredBy(err)}
+	gap := coverage.Gap{Resource: resource, Level: coverage.LevelOf(err), Covered: coverage.CoveredBy(err), ReadIn: coverage.ReadableBy(err)}
 
 	if gap.Level == coverage.Forbidden {
 		gap.Why = "forbidden"
@@ -202,11 +202,15 @@ func (h *Hub) listByRequest(ctx context.Context, q Query, into Collector) (more 
 		return more, err
 	}
 
+	var readable []string
 	for _, q.Namespace = range h.Namespaces(ctx) {
-		if _, inOne := into.request(ctx, h, q); coverage.LevelOf(inOne) == coverage.Failed {
+		switch _, inOne := into.request(asGuess(ctx), h, q); coverage.LevelOf(inOne) {
+		case coverage.Failed:
 			return 0, inOne
+		case coverage.Complete:
+			readable = append(readable, q.Namespace)
 		}
 	}
 
-	return 0, err
+	return 0, coverage.ReadOnlyIn(coverage.ReadableOf(readable), err)
 }

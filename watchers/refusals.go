@@ -87,6 +87,11 @@ func (r *refusals) note(access cluster.Access, err error) {
 	}
 }
 
+type guessKey struct{}
+
+// asGuess marks requests in a namespace that the user has not asked for. They are reviewed before they are sent.
+func asGuess(ctx context.Context) context.Context { return context.WithValue(ctx, guessKey{}, true) }
+
 // doubts reports whether a request needs a review, and returns its last refusal if it has one.
 func (r *refusals) doubts(ctx context.Context, access cluster.Access) (bool, error) {
 	r.mu.Lock()
@@ -99,7 +104,7 @@ func (r *refusals) doubts(ctx context.Context, access cluster.Access) (bool, err
 	}
 
 	wasServed := known && last.err == nil
-	isGuess := r.hasRefusal && isInBackground(ctx)
+	isGuess := r.hasRefusal && (isInBackground(ctx) || ctx.Value(guessKey{}) != nil)
 
 	return !wasServed && (isGuess || time.Since(last.at) < refusalsKept), last.err
 }
@@ -138,17 +143,7 @@ func (r *refusals) forbids(ctx context.Context, access cluster.Access, maxAge ti
 		wanted[0].ResourceNames = []string{access.Name}
 	}
 
-	rules := r.review(ctx, cluster.Access{Namespace: access.Namespace}, maxAge, func(into *review) {
-		// The review needs a namespace. None can have this name, so it has only the rules of ClusterRoleBindings.
-		status, err := r.reviewer.Rules(ctx, cmp.Or(access.Namespace, "-"))
-		into.incomplete, into.err = status.Incomplete, err
-
-		for _, rule := range status.ResourceRules {
-			into.allowed = append(into.allowed, rbacv1.PolicyRule{
-				Verbs: rule.Verbs, APIGroups: rule.APIGroups, Resources: rule.Resources, ResourceNames: rule.ResourceNames,
-			})
-		}
-	})
+	rules := r.rulesIn(ctx, access.Namespace, maxAge)
 	if rules.mayAllow(wanted) || !rules.incomplete {
 		return !rules.mayAllow(wanted)
 	}
@@ -160,6 +155,20 @@ func (r *refusals) forbids(ctx context.Context, access cluster.Access, maxAge ti
 			into.allowed = wanted
 		}
 	}).mayAllow(wanted)
+}
+
+func (r *refusals) rulesIn(ctx context.Context, namespace string, maxAge time.Duration) *review {
+	return r.review(ctx, cluster.Access{Namespace: namespace}, maxAge, func(into *review) {
+		// The review needs a namespace. None can have this name, so it has only the rules of ClusterRoleBindings.
+		status, err := r.reviewer.Rules(ctx, cmp.Or(namespace, "-"))
+		into.incomplete, into.err = status.Incomplete, err
+
+		for _, rule := range status.ResourceRules {
+			into.allowed = append(into.allowed, rbacv1.PolicyRule{
+				Verbs: rule.Verbs, APIGroups: rule.APIGroups, Resources: rule.Resources, ResourceNames: rule.ResourceNames,
+			})
+		}
+	})
 }
 
 func (r *review) mayAllow(wanted []rbacv1.PolicyRule) bool {

@@ -37,6 +37,8 @@ type source struct {
 	mu    sync.Mutex
 	kicks chan struct{} // closed and replaced by kick
 	union *union        // nil while all namespaces are read together
+	// denial is the source's own context while the list of all namespaces is denied, and otherwise nil.
+	denial context.Context
 	// other ends when everything has to be read again, and is then replaced.
 	other   context.Context
 	changed context.CancelFunc

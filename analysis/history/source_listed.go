@@ -52,7 +52,7 @@ func (s *listedSource) changes(ctx context.Context, r request) error {
 	for _, namespace := range r.scope.namespacesOf(resource) {
 		var workloads []*unstructured.Unstructured
 
-		query := watchers.Query{GVR: resource.GVR, Namespace: namespace}
+		query := watchers.Query{GVR: resource.GVR, Namespace: namespace, EachNamespace: resource.Namespaced}
 		read := s.reader.List(ctx, query, watchers.AsMetadata(func(meta *unstructured.Unstructured) {
 			if !r.scope.mayHave(resource, meta.GetNamespace(), meta.GetName()) {
 				return
@@ -137,7 +137,7 @@ func (s *listedSource) readRollouts(ctx context.Context, r request, namespace st
 		namespace = workloads[0].GetNamespace()
 	}
 
-	query := watchers.Query{GVR: gvr, Namespace: namespace}
+	query := watchers.Query{GVR: gvr, Namespace: namespace, EachNamespace: true}
 	read := s.reader.List(ctx, query, watchers.AsObjects(func(o *unstructured.Unstructured) {
 		owner := metav1.GetControllerOfNoCopy(o)
 		if owner == nil || byOwner[owner.UID] == nil {

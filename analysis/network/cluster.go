@@ -336,6 +336,7 @@ func (c *cluster) parseName(typed string) (n kinds.ObjectName) {
 // one, and then in all.
 func (c *cluster) find(typed, current string) (*workload, error) {
 	n := c.parseName(typed)
+	c.Follow(cmp.Or(n.Namespace, current))
 	in := func(namespace string) *workload {
 		is := func(kind string) bool { return n.Kind == "" || strings.EqualFold(n.Kind, kind) }
 		all := c.workloads(namespace)
@@ -383,7 +384,7 @@ func (c *cluster) find(typed, current string) (*workload, error) {
 		return found[0], nil
 	case len(found) > 0:
 		return nil, fmt.Errorf("no exact match for %s; specify one of these workloads: %s", typed, figure.Some(names, 4))
-	case c.Unread(pods):
+	case n.Namespace == "" && c.Unread(pods), n.Namespace != "" && c.gapIn(n.Namespace, pods) != "":
 		return nil, fmt.Errorf("cannot look up %s: %s", typed, c.Gap(pods))
 	case len(c.pods[n.Namespace]) > 0:
 		for _, w := range c.workloads(n.Namespace) {

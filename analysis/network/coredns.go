@@ -227,7 +227,7 @@ func (c *cluster) kubernetes(d directive, zone, name string, depth int) (r Reply
 	}
 	s := c.services[serviceName(namespace, parts[2])]
 	switch {
-	case s == nil && c.Unread(services) && len(c.pods[namespace]) == 0:
+	case s == nil && len(c.pods[namespace]) == 0 && c.gapIn(namespace, services) != "":
 		return Reply{Code: Undecided, Why: c.WhyUnread(services)}
 	case s == nil:
 		return Reply{Code: NXDomain, lacks: noService, Why: "There is no " + called(serviceName(namespace, parts[2])) + "."}
@@ -332,6 +332,7 @@ func (c *cluster) noNameServer() string {
 
 // nameServer returns the service that pods ask for names, or nil.
 func (c *cluster) nameServer() (found *service) {
+	c.Follow("kube-system")
 	for _, name := range []string{"kube-dns", "coredns", "rke2-coredns-rke2-coredns"} {
 		found = cmp.Or(found, c.services[kinds.ObjectName{Kind: "Service", Namespace: "kube-system", Name: name}])
 	}

@@ -22,7 +22,7 @@ type lists struct {
 type listing struct {
 	rows            []feed.Row
 	gap             coverage.Gap
-	namespaces, ids sets.Set[string] // of the rows
+	namespaces, ids sets.Set[string] // of the rows; namespaces also has those that were read and are empty
 }
 
 // read adds the objects of a query, as the watch of their resource would project them.
@@ -46,6 +46,9 @@ func (l lists) read(ctx context.Context, q watchers.Query) coverage.Read {
 		list.rows = append(list.rows, row)
 		list.namespaces.Insert(row.GetNamespace())
 	}))
+	if isWhole := q.Labels == "" && q.Fields == "" && read.Conclusive(); isWhole && !watchers.Several(q.Namespace) {
+		list.namespaces.Insert(q.Namespace)
+	}
 	if read.Level() > list.gap.Level {
 		list.gap = watchers.GapOf(resource, read.Err)
 	}

@@ -195,6 +195,7 @@ func (t *tracer) connect(to Target, namespace string) error {
 		if name, rest, dotted := strings.Cut(n.Name, "."); dotted && n.Namespace == "" {
 			n.Name, n.Namespace = name, strings.Split(rest, ".")[0]
 		}
+		t.Follow(cmp.Or(n.Namespace, namespace))
 		s := t.services[serviceName(cmp.Or(n.Namespace, namespace), n.Name)]
 		switch isService := s != nil && (n.Kind == "" || n.Kind == "Service"); {
 		case isService && t.from == nil:

@@ -26,6 +26,7 @@ func (c *cluster) gapIn(namespace string, resources ...string) string {
 			c.unreadIn[resource] = c.UnreadNamespaces(resource)
 		}
 		if c.unreadIn[resource](namespace) {
+			c.Follow(namespace)
 			unread = append(unread, resource)
 		}
 	}

@@ -243,7 +243,11 @@ func (f *flags) printCatalog(env *views.Env) *views.Catalog {
 	}
 
 	f.config.apply(env)
-	env.ChoosePrometheus(f.memory(env.Cluster).Prometheus())
+	memory := f.memory(env.Cluster)
+	env.ChoosePrometheus(memory.Prometheus())
+	if env.Hub != nil && env == env.Present() {
+		env.Hub.SetRemembered(memory.Chosen())
+	}
 	return f.catalog(env)
 }
 

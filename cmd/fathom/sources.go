@@ -108,6 +108,7 @@ func (all *sources) addContext(env *views.Env, cat *views.Catalog) (*source, err
 	id := c.Identity()
 
 	env.Memory = f.memory(c)
+	env.TryChosenNamespaces()
 	env.ChoosePrometheus(env.Memory.Prometheus())
 	env.Group.Go("saving preferences", func(ctx context.Context) {
 		env.Memory.Run(ctx, func(err error) { fmt.Fprintln(f.log, err) })
@@ -302,7 +303,7 @@ func (s *source) Start() tea.Cmd {
 
 	cmds := []tea.Cmd{s.onceWatching(config.checkRules(s.env))}
 	if s.startWatchers == nil { // a file may have namespaces that the cluster has lost
-		cmds = append(cmds, s.ForgetNamespaces(), s.all.flags.startRecording(s.env))
+		cmds = append(cmds, s.ForgetNamespaces(), s.OfferReadable(), s.all.flags.startRecording(s.env))
 	}
 	if len(s.typed) > 0 {
 		cmds = append(cmds, views.Toast("draft for "+strings.Join(s.typed, ", ")+" saved: press e on the object to resume", false))

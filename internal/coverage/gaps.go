@@ -17,6 +17,7 @@ type Gap struct {
 	Why      string      // untrusted text: "forbidden", or the error
 	Optional bool        // even as a failure, it only warns
 	Covered  *Namespaces // see In
+	ReadIn   Readable    // if Forbidden
 }
 
 // String returns a phrase for a row or a message.
@@ -168,10 +169,12 @@ func Record(ctx context.Context, gaps ...Gap) {
 	defer ledger.mu.Unlock()
 
 	for _, gap := range gaps {
-		known := slices.ContainsFunc(ledger.gaps, func(g Gap) bool {
+		known := slices.IndexFunc(ledger.gaps, func(g Gap) bool {
 			return g.Resource == gap.Resource && g.Level == gap.Level && g.Optional == gap.Optional
 		})
-		if gap.Level > NotServed && !known {
+		if known >= 0 {
+			ledger.gaps[known].ReadIn = cmp.Or(ledger.gaps[known].ReadIn, gap.ReadIn)
+		} else if gap.Level > NotServed {
 			ledger.gaps = append(ledger.gaps, gap)
 		}
 	}

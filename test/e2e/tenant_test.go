@@ -85,31 +85,40 @@ func TestTenant(t *testing.T) {
 	admin, env := tenant(t, c, home, "shop", "data")
 	term := testcluster.Open(t, 160, 45, env, "-c 'pods -A'")
 	s := term.WaitUntil("the pods of shop and the note", func(s string) bool {
-		return strings.Contains(s, "live: only shop: forbidden to list pods in all namespaces") && strings.Contains(s, "Running")
+		return strings.Contains(s, "live: only shop: forbidden to list pods cluster-wide") && strings.Contains(s, "Running")
 	})
 	_, below, _ := strings.Cut(s, "\n") // the first line names the namespaces of the keys 1 to 9
 	if strings.Contains(below, "postgres") || strings.Contains(below, "kube-system") {
 		t.Errorf("pods of other namespaces:\n%s", s)
 	}
-	term.Command("ingresses -A", "only shop: forbidden to list ingresses in all namespaces") // a server-side Table
+	term.Command("ingresses -A", "only shop: forbidden to list ingresses cluster-wide") // a server-side Table
 	term.Command("overview -A", "overview")
-	if s := term.WaitFor("only shop: forbidden to list pods in all namespaces", "running", "Workloads", "shop/frontend"); strings.Contains(s, "denied") {
+	if s := term.WaitFor("only shop: forbidden to list pods cluster-wide", "running", "Workloads", "shop/frontend"); strings.Contains(s, "denied") {
 		t.Errorf("the overview of a tenant lists what is denied:\n%s", s)
 	}
 	term.Command("nodes", "denied: cannot list nodes")
-	term.Command("pods data", "postgres-0", "live")
-	term.Command("pods -A", "only shop: forbidden to list pods in all namespaces")
+	term.Command("faults -A", "─ faults shop ", "live")
+	term.WaitUntil("keys for readable namespaces only", func(s string) bool {
+		header, _, _ := strings.Cut(s, "\n")
+		return strings.Contains(header, "1 shop") && !strings.Contains(header, "kube-system")
+	})
 
 	out, errs, code := testcluster.Print(t, env, "pods", "-A")
-	if code != 0 || !strings.Contains(out, "shop") || strings.Contains(out, "postgres") || errs != "fathom: only shop: forbidden to list pods in all namespaces\n" {
+	if code != 0 || !strings.Contains(out, "shop") || strings.Contains(out, "postgres") || errs != "fathom: only shop: forbidden to list pods cluster-wide\n" {
 		t.Errorf("print: exit %d, %s\n%s", code, errs, out)
 	}
+
+	out, errs, _ = testcluster.Print(t, env, "path", "frontend", "postgres.data:5432")
+	if !strings.Contains(out, "NetworkPolicy data/default-deny") {
+		t.Errorf("the path does not lead into the second namespace: %s\n%s", errs, out)
+	}
+	term.Command("pods -A", "only shop: forbidden to list pods cluster-wide")
 
 	if err := grantAll(t.Context(), admin, home, "tenant-namespaces", rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"namespaces"}, Verbs: []string{"list"}}); err != nil {
 		t.Fatal(err)
 	}
 	// Other scenarios add namespaces to this sandbox, and only the first 20 are tried.
-	note := regexp.MustCompile(`only shop, data( \(20 of \d+ namespaces tried\))?: forbidden to list pods in all namespaces`)
+	note := regexp.MustCompile(`only shop, data( \(20 of \d+ namespaces tried\))?: forbidden to list pods cluster-wide`)
 	term.WaitUntil("the namespaces that may be listed are tried", func(s string) bool {
 		return note.MatchString(s) && strings.Contains(s, "postgres-0")
 	})
@@ -121,4 +130,26 @@ func TestTenant(t *testing.T) {
 	})
 	term.Keys("C-c")
 	term.WaitFor("exit=0")
+}
+
+// A namespace that was opened once belongs to -A from then on, also after a restart.
+func TestTenantsNamespacesAreRemembered(t *testing.T) {
+	c := sample(t)
+	home := namespace(t, c)
+	second := home + "-b"
+	c.Kubectl(t, "create", "namespace", second)
+	t.Cleanup(func() { c.Kubectl(t, "delete", "namespace", second, "--wait=false") })
+	_, env := tenant(t, c, home, home, second)
+	both := "only " + home + ", " + second + ": forbidden"
+
+	term := testcluster.Open(t, 240, 45, env, "-c 'pods -A'")
+	term.WaitFor("only "+home+": forbidden", "1 "+home)
+	term.Command("pods "+second, "live", "2 "+second)
+	term.Command("pods -A", "─ pods "+home+", "+second, both)
+	term.Keys("C-c")
+	term.WaitFor("exit=0")
+
+	if _, errs, code := testcluster.Print(t, env, "pods", "-A"); code != 0 || !strings.Contains(errs, both) {
+		t.Errorf("print: exit %d, %s", code, errs)
+	}
 }

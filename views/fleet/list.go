@@ -287,9 +287,16 @@ func (p *mergedList) Title() pane.Title {
 	title := p.Merged.Title()
 
 	for part := range p.eachPane {
-		own := part.pane.Title()
+		own := pane.TitleOf(part.pane)
 		title.Name, title.Scope = own.Name, own.Scope
 		break
+	}
+
+	for part := range p.eachPane {
+		if part.pane.State().ReadIn != "" && !p.allHaveScope(title.Scope) {
+			title.Scope = safe.Lit("readable namespaces")
+			break
+		}
 	}
 
 	if title.Count == "" {
@@ -301,6 +308,16 @@ func (p *mergedList) Title() pane.Title {
 		title.Count += fmt.Sprintf(" and %d stale", stale)
 	}
 	return title
+}
+
+func (p *mergedList) allHaveScope(scope safe.Text) bool {
+	for part := range p.eachPane {
+		if pane.TitleOf(part.pane).Scope.String() != scope.String() {
+			return false
+		}
+	}
+
+	return true
 }
 
 // describeEmpty says that there are no rows only of the clusters that have answered.

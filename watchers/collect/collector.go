@@ -40,6 +40,8 @@ type Options struct {
 	Memory versions.Limits
 	// Fallback are the namespaces to collect if all of them together are forbidden.
 	Fallback []string
+	// Remembered returns more of those, which may change. It may be nil.
+	Remembered func() []string
 	// Import passes on the changes that etcd's history has in some namespaces. It may be nil.
 	Import func(ctx context.Context, selection string, add func(versions.Write))
 }

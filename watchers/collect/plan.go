@@ -62,6 +62,9 @@ func (s *scheduler) namespacesOf(resource cluster.Resource, scopes []string, wid
 	case !slices.Contains(scopes, ""):
 		return named
 	case wide != nil && wide.since.IsZero() && apierrors.IsForbidden(wide.err):
+		if s.options.Remembered != nil {
+			named = append(named, s.options.Remembered()...)
+		}
 		return slices.Concat([]string{""}, named, s.options.Fallback)
 	default:
 		return []string{""}

@@ -15,7 +15,7 @@ func (s State) Conclusive() bool { return s.Gap("").Level <= coverage.NotServed 
 
 // Gap returns the coverage of a watched resource.
 func (s State) Gap(resource string) coverage.Gap {
-	gap := coverage.Gap{Resource: resource, Level: s.Lacks, Why: s.Why, Covered: s.Covered}
+	gap := coverage.Gap{Resource: resource, Level: s.Lacks, Why: s.Why, Covered: s.Covered, ReadIn: s.ReadIn}
 
 	switch {
 	case s.Lacks == coverage.NotCollected:
@@ -48,6 +48,9 @@ func (s State) With(gaps ...coverage.Gap) State {
 	for _, gap := range gaps {
 		if !gap.Optional {
 			s.Lacks = max(s.Lacks, gap.Level)
+		}
+		if gap.Resource == "pods" { // of a view of many kinds, pods tell best where the user may read
+			s.ReadIn = cmp.Or(s.ReadIn, gap.ReadIn)
 		}
 	}
 

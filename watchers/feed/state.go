@@ -43,6 +43,8 @@ type State struct {
 	Lacks coverage.Level
 	// SomeNamespaces means that it is Partial because the user may not list all namespaces.
 	SomeNamespaces bool
+	// ReadIn are the namespaces that the rows are from, if others are forbidden. The pane's title names them.
+	ReadIn coverage.Readable
 	// Covered are the namespaces in which a list is complete that a dump has only a part of.
 	Covered *coverage.Namespaces
 }

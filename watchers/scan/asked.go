@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/cluster"
 	"fathom/internal/coverage"
@@ -188,9 +189,17 @@ func (f *following) answer(ctx context.Context, lists Lists, state feed.State, g
 	lists.Frozen = isFrozen(f.hub)
 	lists.Away = state.Phase == feed.Stale || f.hub.APIHealth().Down
 
+	referenced := sets.New[string]()
+	lists.follow = func(namespace string) { referenced.Insert(namespace) }
+
 	tracked, ledger := coverage.Track(ctx)
 	answer := f.question.Answer(tracked, lists)
 	if ctx.Err() != nil {
+		return
+	}
+	if f.extendTo(lists, referenced) {
+		f.pauseEnd = time.Time{}
+		f.Again()
 		return
 	}
 
@@ -205,6 +214,20 @@ func (f *following) answer(ctx context.Context, lists Lists, state feed.State, g
 	f.latest.Store(&answer)
 	f.board.SetColumns(answer.Columns)
 	f.board.Set(state.With(append(gaps, ledger.Gaps()...)...), answer.Rows...)
+}
+
+// extendTo reports whether a forbidden watch now tries a namespace that it has not tried before.
+func (f *following) extendTo(lists Lists, namespaces sets.Set[string]) (extended bool) {
+	for _, watch := range f.watches {
+		if lists.gapOf(watch).Level != coverage.Forbidden {
+			continue
+		}
+		for _, namespace := range sets.List(namespaces) {
+			extended = f.hub.Extend(watch.Key, namespace) || extended
+		}
+	}
+
+	return extended
 }
 
 // pauseAfter is bounded for a question that reads by itself, because its time may be that of waiting for a server.

@@ -27,7 +27,8 @@ type Lists struct {
 	Inputs watchers.Inputs
 
 	watches []Watch
-	once    map[string][]feed.Row // instead of Inputs; see [ReadLists]
+	once    map[string][]feed.Row  // instead of Inputs; see [ReadLists]
+	follow  func(namespace string) // nil unless the lists are watched
 }
 
 func isFrozen(h *watchers.Hub) bool { return !h.Offers().Has(watchers.Watch) || h.APIHealth().Down }

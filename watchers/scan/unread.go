@@ -14,13 +14,24 @@ func (l Lists) UnreadNamespaces(resource string) func(namespace string) bool {
 	covered := l.Gap(resource).Covered
 	complete := map[string]bool{}
 
-	if l.Gap(resource).Level == coverage.Forbidden {
+	if gap := l.Gap(resource); gap.Level == coverage.Forbidden {
+		for _, namespace := range gap.ReadIn.Names() {
+			complete[namespace] = true
+		}
 		for _, row := range Rows[feed.Row](l, resource) {
 			complete[row.GetNamespace()] = true
 		}
 	}
 
 	return func(namespace string) bool { return unread && !complete[namespace] && !covered.Has(namespace) }
+}
+
+// Follow says that the answer depends on a namespace. If the user may not list all namespaces and this one has not been tried,
+// the answer is dropped, and the question is asked again once the namespace has been read or refused.
+func (l Lists) Follow(namespace string) {
+	if l.follow != nil {
+		l.follow(namespace)
+	}
 }
 
 // WhyUnread says in a sentence which of some resources are incomplete and why. It returns "" if none is.

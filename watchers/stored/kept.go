@@ -25,7 +25,7 @@ var memoryLimits = versions.Limits{Size: 48 << 20, Routine: 3000}
 func (ch *Chooser) EnableCollection() {
 	options := collect.Options{Memory: memoryLimits, Fallback: watchers.Named(ch.cluster.Identity().Namespace), Import: ch.importHistory}
 	if api := ch.hub.RawAPI(); api != nil {
-		options.API = api
+		options.API, options.Remembered = api, ch.hub.Remembered
 	}
 
 	ch.collector = collect.New(ch.group, options)

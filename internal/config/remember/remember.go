@@ -26,6 +26,7 @@ type Memory struct {
 	unsaved []change
 	news    chan struct{}
 	pinned  []string // see Pin
+	hidden  []string // see SetReadable
 }
 
 // Context identifies the context to which settings belong.
@@ -184,14 +185,45 @@ func (m *Memory) Favourites() []string {
 		return nil
 	}
 	m.mu.Lock()
-	names := slices.Clone(m.pinned)
+	names, hidden := slices.Clone(m.pinned), slices.Clone(m.hidden)
 	m.mu.Unlock()
 	for _, f := range m.setup().Favourites {
+		if slices.Contains(hidden, f.Namespace) {
+			if f.Used.IsZero() { // one of the initial two, whose key the user has never had
+				continue
+			}
+			f.Namespace = ""
+		}
 		if len(names) < maxFavourites && (f.Namespace == "" || !slices.Contains(names, f.Namespace)) {
 			names = append(names, f.Namespace)
 		}
 	}
 	return names
+}
+
+// SetReadable takes a namespace's key away, or gives it back. That is not written to the file: rights change, and --as shares it.
+func (m *Memory) SetReadable(namespace string, readable bool) {
+	if m == nil {
+		return
+	}
+
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	m.hidden = slices.DeleteFunc(m.hidden, func(name string) bool { return name == namespace })
+	if !readable {
+		m.hidden = append(m.hidden, namespace)
+	}
+}
+
+// Chosen returns the favourites without the initial ones that the user has never chosen.
+func (m *Memory) Chosen() []string {
+	setup := m.setup()
+
+	return slices.DeleteFunc(m.Favourites(), func(name string) bool {
+		i := setup.favourite(name)
+		return name == "" || i >= 0 && setup.Favourites[i].Used.IsZero()
+	})
 }
 
 // Gone removes a namespace that no longer exists. The others keep their keys.

@@ -191,7 +191,10 @@ func (p *placement) State() feed.State {
 		return pods
 	}
 
-	return p.snap.State
+	state := p.snap.State
+	state.ReadIn = pods.ReadIn // also if nodes are forbidden
+
+	return state
 }
 
 // lacksNodes reports whether some or all nodes were not collected.
