@@ -100,6 +100,11 @@ func (a *app) up() *cobra.Command {
 					return machineError{err}
 				}
 			}
+			if spec.Kubernetes != "" {
+				if spec.Kubernetes, err = filepath.Abs(spec.Kubernetes); err != nil {
+					return err
+				}
+			}
 			return sandbox.Up(cmd.Context(), d, spec, cmd.OutOrStdout())
 		},
 	}
@@ -116,6 +121,7 @@ func (a *app) up() *cobra.Command {
 	f.BoolVar(&spec.EtcdOnly, "etcd-only", false, "only the etcd members: no API server, no workloads")
 	f.StringVar(&spec.RealNode, "real-node", "", "add a node that runs real containers, with the programs in this folder")
 	f.Lookup("real-node").NoOptDefVal = besideUs("real-node")
+	f.StringVar(&spec.Kubernetes, "kubernetes", "", "run kube-apiserver, kube-controller-manager and kube-scheduler from this directory")
 	f.BoolVar(&spec.Lean, "lean", false, "let the components take less memory and more processor time")
 	return cmd
 }

@@ -215,6 +215,16 @@ func EndSignal(name string) syscall.Signal {
 	return syscall.SIGKILL
 }
 
+// Program returns the binary of a child, or "" if the sandbox runs it itself.
+func (s *Spec) Program(name string) string {
+	isKubernetes := name == APIServer || name == ControllerManager || name == Scheduler
+	if s.Kubernetes == "" || !isKubernetes {
+		return ""
+	}
+
+	return filepath.Join(s.Kubernetes, "kube-"+name)
+}
+
 // Args are the arguments of the child of that name.
 func (s *Spec) Args(d layout.Dir, name string) []string {
 	root := d.HostRoot()

@@ -76,6 +76,8 @@ type Spec struct {
 	CertFor time.Duration `json:"certFor,omitempty"`
 	// RealNode is the folder with the programs of a real node; "" means that there is none.
 	RealNode string `json:"realNode,omitempty"`
+	// Kubernetes is the directory with another version's control plane binaries; "" means the built-in ones.
+	Kubernetes string `json:"kubernetes,omitempty"`
 
 	PID     int       `json:"pid"`
 	Started time.Time `json:"started"`

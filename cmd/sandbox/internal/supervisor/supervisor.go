@@ -32,6 +32,8 @@ type Spec struct {
 	Args []string
 	Env  []string // on top of ours
 	Log  string
+
+	Program string // runs instead of the built-in component; may be empty
 }
 
 // Status of one child.
@@ -104,6 +106,9 @@ func (s *Supervisor) launch(p *process) error {
 	}
 	cmd := exec.Command("/proc/self/exe", append([]string{child.Verb, p.spec.Name}, p.spec.Args...)...)
 	cmd.Args[0] = "fathom-sandbox"
+	if p.spec.Program != "" {
+		cmd = exec.Command(p.spec.Program, p.spec.Args...)
+	}
 	cmd.Env = append(os.Environ(), fmt.Sprintf("%s=%d", child.ParentEnv, os.Getpid()))
 	cmd.Env = append(cmd.Env, p.spec.Env...)
 	cmd.Stdout, cmd.Stderr = p.log, p.log
