@@ -24,9 +24,10 @@ import (
 )
 
 // Every action on objects is done by key, as a user does it, and kubectl sees what it has changed.
-func TestProofEveryAction(t *testing.T) { pressEverything(t, testcluster.Start(t)) }
+func TestProofEveryAction(t *testing.T) { pressEverything(t, testcluster.Start(t), nil) }
 
-func pressEverything(t *testing.T, c *testcluster.Cluster) {
+// unserved has the refusals of the actions that the server lacks, by ID.
+func pressEverything(t *testing.T, c *testcluster.Cluster, unserved map[string]string) {
 	prepareEveryAction(t, c)
 	editor := filepath.Join(t.TempDir(), "editor")
 	if err := os.WriteFile(editor, []byte("#!/bin/sh\nsed -i 's/mode: light/mode: dark/' \"$1\"\n"), 0o700); err != nil {
@@ -57,6 +58,12 @@ func pressEverything(t *testing.T, c *testcluster.Cluster) {
 			key, title = "E", "Duplicate"
 		}
 		term.Keys(strings.Replace(key, "ctrl+", "C-", 1))
+		if refusal := unserved[p.ID]; refusal != "" {
+			term.WaitFor(refusal)
+			term.Keys("Escape")
+			term.WaitGone(refusal)
+			continue
+		}
 		if p.ID == "objects.create" {
 			term.WaitFor("name for the copy")
 			term.Keys("Enter")
