@@ -143,6 +143,9 @@ func (r *Runner) Preflight(ctx context.Context, a Action, t Target) (Decision, e
 	if r.cluster.ReadOnly() {
 		return Decision{Reason: ReadOnlyReason}, nil
 	}
+	if a.Etcd && !a.ChangesNothing && r.cluster.EtcdForward() != nil {
+		return Decision{Reason: cluster.ForwardRefusal}, nil
+	}
 	r.discover(ctx, t)
 	if why := r.Forbidden(a, t); why != "" {
 		return Decision{Reason: why}, nil

@@ -8,6 +8,7 @@ package cluster
 import (
 	"context"
 	"io"
+	"os"
 
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 
@@ -49,6 +50,8 @@ type Options struct {
 	// Prometheus is the address from --prometheus, for the first context. PrometheusOf, which may be nil, has the configured ones.
 	Prometheus   string
 	PrometheusOf func(Identity) PrometheusTarget
+	// ForwardOf returns what is configured for reaching a context's etcd through its API server. It may be nil.
+	ForwardOf func(Identity) ForwardOptions
 	// AuditLogs are the paths from --audit-log, for the first context.
 	AuditLogs []string
 	// Dial replaces the network for requests. Only tests set it.
@@ -68,9 +71,18 @@ type EtcdOptions struct {
 	HostRoot    string // --host-root: where the control-plane node's file system is mounted; default "/"
 	// Env reads an environment variable (ETCDCTL_*). Default: os.Getenv.
 	Env func(string) string
+	// Forward (--etcd-forward) reaches the members' pods through the API server, instead of searching this machine.
+	Forward bool
 	// Disabled turns off the search for etcd. Why is the reason to show to the user.
 	Disabled bool
 	Why      string
+}
+
+func (o EtcdOptions) getenv(name string) string {
+	if o.Env == nil {
+		return os.Getenv(name)
+	}
+	return o.Env(name)
 }
 
 // Missing is an optional part that was not found, and how to provide it.
@@ -107,6 +119,10 @@ type Cluster struct {
 	others     []string // names of the other contexts
 	recognizer *recognizer
 	prometheus PrometheusTarget // the named one
+
+	wantedForward ForwardOptions // until ForwardEtcd is called
+	forward       *EtcdForward
+	forwardNotice string
 }
 
 // Kube returns the API server, or nil if there is none.
@@ -140,5 +156,8 @@ func (c *Cluster) Close() {
 	}
 	if c.etcd != nil {
 		c.etcd.close()
+	}
+	if c.forward != nil {
+		c.forward.close()
 	}
 }

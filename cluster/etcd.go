@@ -38,6 +38,7 @@ type Etcd struct {
 	cert    ClientCertificate // our client certificate, if there is one
 	// connected is called after every new connection to a member.
 	connected func()
+	forward   *EtcdForward // nil for direct connections
 
 	metrics      []string // URLs of metrics that the user gave
 	localMetrics []discover.Metrics
@@ -110,9 +111,13 @@ func (e *Etcd) add(endpoint string, learned bool) error {
 		return fmt.Errorf("cannot add etcd endpoint %s: the connection is closed", endpoint)
 	}
 	opts := append(e.guard.DialOptions(), dialOptions...)
+	dial := e.opt.Dial
+	if e.forward != nil {
+		dial, opts = e.forward.dial, slices.Concat(e.guard.ForwardOptions(), opts, []grpc.DialOption{forwardBackoff})
+	}
 	opts = append(opts, grpc.WithStatsHandler(onConnection(e.connected)))
 	opts = append(opts, grpc.WithChainUnaryInterceptor((&kine{}).unary), grpc.WithChainStreamInterceptor(streamOfKine))
-	if dial := e.opt.Dial; dial != nil {
+	if dial != nil {
 		opts = append(opts, grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) { return dial(ctx, "tcp", address) }))
 	}
 	var l *login
@@ -152,6 +157,12 @@ var dialOptions = []grpc.DialOption{
 		MinConnectTimeout: 2 * time.Second,
 	}),
 }
+
+// forwardBackoff allows for the round trips of a port-forward, and each attempt is a request to the API server.
+var forwardBackoff = grpc.WithConnectParams(grpc.ConnectParams{
+	Backoff:           backoff.Config{BaseDelay: time.Second, Multiplier: 1.6, Jitter: 0.2, MaxDelay: 5 * time.Second},
+	MinConnectTimeout: forwardTimeout,
+})
 
 // Client returns a client that talks only to this member. Use a deadline for every call, because a stopped member keeps
 // its connections open.

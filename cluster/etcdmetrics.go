@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"fathom/cluster/discover"
+	"fathom/cluster/guard"
 )
 
 // MetricsURLs returns the URLs at which a member may serve its metrics, most likely first. If the user gave URLs
@@ -59,6 +60,10 @@ const metricsPath = "/metrics"
 // every request, it passes the guard and is counted there. Use a deadline. It does not retry or follow redirects. The
 // error contains the URL.
 func (e *Etcd) ReadMetrics(ctx context.Context, address string, read func(io.Reader) error) error {
+	return readMetrics(ctx, e.guard, e.plain, address, read)
+}
+
+func readMetrics(ctx context.Context, g *guard.Guard, plain *http.Transport, address string, read func(io.Reader) error) error {
 	fail := func(err error) error { return fmt.Errorf("scraping metrics from %s: %w", address, err) }
 	u, err := url.Parse(address)
 	if err != nil {
@@ -74,7 +79,7 @@ func (e *Etcd) ReadMetrics(ctx context.Context, address string, read func(io.Rea
 	if !ok {
 		return fail(errors.New("the path must end in " + metricsPath))
 	}
-	res, err := e.guard.Transport(e.plain, &url.URL{Scheme: u.Scheme, Host: u.Host, Path: prefix}).RoundTrip(req)
+	res, err := g.Transport(plain, &url.URL{Scheme: u.Scheme, Host: u.Host, Path: prefix}).RoundTrip(req)
 	if err != nil {
 		return fail(err)
 	}

@@ -25,7 +25,7 @@ func Open(o Options) (*Cluster, error) {
 	if err := c.openKube(); err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(c.namePrometheus(), c.openEtcd()); err != nil {
+	if err := cmp.Or(c.namePrometheus(), c.openEtcd(), c.prepareForward()); err != nil {
 		c.Close()
 		return nil, err
 	}
@@ -96,6 +96,14 @@ func (c *Cluster) openEtcd() error {
 		c.withoutEtcd(cmp.Or(o.Why, "etcd access is disabled"), "pass --etcd-endpoints")
 		return nil
 	}
+	switch {
+	case o.Forward && len(o.Endpoints) > 0:
+		return errors.New("--etcd-forward finds the members by itself: remove it, or --etcd-endpoints")
+	case o.Forward && !c.ReadOnly():
+		return nil
+	case o.Forward: // it is ignored, and so are the certificates that were given for it
+		o.CACert, o.Cert, o.Key = "", "", ""
+	}
 	f, missing, err := discover.Find(discover.Options{
 		Endpoints: o.Endpoints, CACert: o.CACert, Cert: o.Cert, Key: o.Key, Prefix: o.Prefix, HostRoot: o.HostRoot, Env: o.Env,
 	})
@@ -103,6 +111,9 @@ func (c *Cluster) openEtcd() error {
 		return err
 	}
 	if missing != nil {
+		if c.kube != nil && !c.ReadOnly() {
+			missing.Fix += ". If etcd runs as pods, pass --etcd-forward or press ctrl+e"
+		}
 		c.withoutEtcd(missing.Why, missing.Fix, missing.Tried...)
 		return nil
 	}
@@ -177,7 +188,7 @@ func OpenEtcd(o EtcdOptions) (*Cluster, error) {
 // case, the etcd is used unless something suggests otherwise. The result is in [Cluster.Etcd] and [Cluster.Missing].
 // Call TakeEtcd before anything else uses the cluster.
 func (c *Cluster) TakeEtcd(ctx context.Context, o EtcdOptions, free bool) {
-	if c.etcd != nil || o.Disabled {
+	if c.etcd != nil || o.Disabled || o.Forward {
 		return
 	}
 	without := c.opt.Etcd

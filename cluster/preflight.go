@@ -147,7 +147,14 @@ func (e *Etcd) Handshake(ctx context.Context, endpoint string) (*tls.ConnectionS
 	if err != nil {
 		return nil, err
 	}
-	return Handshake(ctx, u, e.tls)
+	return handshake(ctx, e.dial, u, e.tls)
+}
+
+func (e *Etcd) dial(ctx context.Context, u *url.URL) (net.Conn, error) {
+	if e.forward != nil {
+		return e.forward.dial(ctx, "tcp", u.Host)
+	}
+	return dial(ctx, u)
 }
 
 func dial(ctx context.Context, u *url.URL) (net.Conn, error) {
@@ -164,6 +171,12 @@ func dial(ctx context.Context, u *url.URL) (net.Conn, error) {
 // 1.3, a server rejects our certificate only after the handshake is complete on our side, so handshake waits for the
 // first byte (HTTP/2 SETTINGS).
 func Handshake(ctx context.Context, u *url.URL, cfg *tls.Config) (*tls.ConnectionState, error) {
+	return handshake(ctx, dial, u, cfg)
+}
+
+func handshake(
+	ctx context.Context, dial func(context.Context, *url.URL) (net.Conn, error), u *url.URL, cfg *tls.Config,
+) (*tls.ConnectionState, error) {
 	conn, err := dial(ctx, u)
 	if err != nil {
 		return nil, err

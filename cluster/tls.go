@@ -103,7 +103,7 @@ func (e *Etcd) ShowCertificate(ctx context.Context, address string) (*x509.Certi
 	if u.Scheme != "https" {
 		return nil, nil
 	}
-	conn, err := dial(ctx, u)
+	conn, err := e.dial(ctx, u)
 	if err != nil {
 		return nil, fail(err)
 	}

@@ -90,6 +90,8 @@ func (m *Model) shortHelp(b keymap.Binding) string {
 	switch l := m.currentLayout(); {
 	case b.Intent == focusIntent:
 		return "pane"
+	case b.Intent == forwardIntent:
+		return "etcd"
 	case b.Intent == tabIntent:
 		return m.nextTab()
 	case b.Intent == zoomIntent && m.zoomed:
@@ -127,7 +129,7 @@ func (m *Model) usableHints(scopes []keymap.Scope) []keymap.Binding {
 		}
 	}
 
-	hints := without(m.extras(), m.o.Keys.Hints(scopes, slices.Concat(suggested, m.timeHints(), m.paneHints())...))
+	hints := without(m.extras(), m.o.Keys.Hints(scopes, slices.Concat(suggested, m.timeHints(), m.paneHints(), m.forwardHints())...))
 	for i, b := range hints {
 		hints[i].Help = m.shortHelp(b)
 	}

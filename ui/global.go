@@ -59,6 +59,7 @@ func globalKeys() []globalKey {
 		{"global.source", "ctrl+o", "switch source: etcd or API server", func(*Model) tea.Cmd {
 			return func() tea.Msg { return pane.CommandMsg{Line: "source.fathom other"} }
 		}},
+		{forwardIntent, "ctrl+e", "reach etcd through port-forwards", (*Model).forwardEtcd},
 		{"global.plugins", ";", "list plugins and hotkeys", (*Model).openMenu},
 		{"global.under-way", "!", "show the running operation", only((*Model).showAside)},
 		{"global.redraw", "ctrl+l", "redraw the screen", func(*Model) tea.Cmd { return term.Redraw }},

@@ -49,7 +49,7 @@ func (c *Catalog) Identity() pane.Identity {
 		next.Known = standing(which, now)
 	}
 	source, news := c.source(now)
-	news = cmp.Or(which.Changed(), news, c.env.UnparsedNews(), c.env.hostNews())
+	news = cmp.Or(which.Changed(), news, c.env.UnparsedNews(), c.env.hostNews(), c.env.Cluster.ForwardNotice())
 	if id.Override != "" && !c.env.Source.ShowsFile() { // neither may hide the other
 		news = strings.TrimSpace(id.Override + ". " + news)
 	}

@@ -156,11 +156,18 @@ func (e *Env) Lacks(n Needs) error {
 	return nil
 }
 
+// HasEtcdStatus reports whether the members' status is known, which does not take a client certificate.
+func (e *Env) HasEtcdStatus() bool {
+	return e.Lacks(Etcd) == nil || !e.isSaved() && e.Etcd != nil && e.Cluster.EtcdForward() != nil
+}
+
 // open opens the view, unless something that it needs is lacking. A view of one object is then refused, so that the user stays on its row.
 // Any other opens and says why it is empty.
 func (v *View) open(env *Env, r pane.Ref) (pane.Pane, error) {
 	switch err := env.Lacks(v.Needs); {
 	case err == nil, v.FromHost && (r.Linked || env.LogsOnHost(r.Object) != ""): // a linked pane checks for each selection
+		return v.Open(env, r)
+	case v.FromPods && env.HasEtcdStatus():
 		return v.Open(env, r)
 	case v.Object || r.Object.GVR.Resource != "":
 		return nil, err

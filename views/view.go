@@ -43,6 +43,8 @@ type View struct {
 	Across bool
 	// FromHost means that it needs nothing for a pod whose logs are on this node.
 	FromHost bool
+	// FromPods means that etcd's metrics and logs are enough for it.
+	FromPods bool
 	Rest     bool // shows all resources for which no view is declared, each under its own name
 	// Arg parses what is typed after the name. If nil, that is a namespace and a filter.
 	Arg func(env *Env, r *pane.Ref, typed string) error

@@ -128,7 +128,7 @@ func (t *Tracker) readLiveElections() {
 	}
 
 	for _, leadership := range t.sources.Etcd.Snapshot().Timeline {
-		if leadership.First {
+		if leadership.First || leadership.Term == 0 {
 			continue
 		}
 

@@ -17,6 +17,7 @@ type Report struct {
 	Identity     cluster.Identity    `json:"identity"`
 	Kubernetes   *KubeReport         `json:"kubernetes,omitempty"`
 	Etcd         *EtcdReport         `json:"etcd,omitempty"`
+	EtcdPods     *EtcdPodsReport     `json:"etcdPods,omitempty"`
 	Certificates []CertificateReport `json:"certificates"`
 	Access       []AccessReport      `json:"access"`
 	Missing      []cluster.Missing   `json:"missing"`
@@ -116,6 +117,8 @@ func Examine(ctx context.Context, c *cluster.Cluster, namespace string) Report {
 	}
 	if c.Etcd() != nil {
 		wg.Go(func() { d.etcd(ctx) })
+	} else if c.Kube() != nil && !c.Options().Etcd.Disabled {
+		wg.Go(func() { d.etcdPods(ctx) })
 	}
 	wg.Go(func() { c.Recognize(ctx) })
 	wg.Wait()

@@ -61,6 +61,9 @@ func (r Report) sections() []section {
 	if r.Etcd != nil {
 		all = append(all, r.Etcd.section())
 	}
+	if r.EtcdPods != nil {
+		all = append(all, r.EtcdPods.section())
+	}
 	if len(r.Certificates) > 0 {
 		s := section{rows: [][]string{{"CERTIFICATE", "WHERE", "EXPIRES", "DAYS LEFT", "STATUS"}}}
 		for _, c := range r.Certificates {

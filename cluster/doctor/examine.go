@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"fmt"
@@ -131,14 +132,18 @@ func (d *doctor) endpoint(ctx context.Context, m *cluster.Member, known []*pb.Me
 			r.Name = x.Name
 		}
 	}
-	hctx, cancel := context.WithTimeout(ctx, cluster.StatusTimeout)
+	patience := cluster.StatusTimeout
+	if e.Forward() != nil {
+		patience *= 3
+	}
+	hctx, cancel := context.WithTimeout(ctx, patience)
 	state, err := e.Handshake(hctx, m.Endpoint)
 	cancel()
 	if state != nil && len(state.PeerCertificates) > 0 {
 		d.cert("certificate of etcd", m.Endpoint, state.PeerCertificates[0])
 	}
 	if err != nil {
-		r.Error = cluster.Explain(err)
+		r.Error = cmp.Or(e.Forward().Failure(m.Endpoint), cluster.Explain(err))
 		return r
 	}
 	m.LogIn(ctx)

@@ -30,7 +30,7 @@ func (d *doctor) examineMembers(ctx context.Context, known []*pb.Member) []Endpo
 
 	peers, taken := d.askPeers(ctx, reports)
 	for _, m := range silent {
-		reports = addHearsay(reports, m, cluster.HearsayOf(m.ID, peers, cluster.MisleadingAddress(m.ClientURLs, m.PeerURLs, taken)))
+		reports = d.addHearsay(reports, m, cluster.HearsayOf(m.ID, peers, cluster.MisleadingAddress(m.ClientURLs, m.PeerURLs, taken)))
 	}
 
 	return reports
@@ -72,7 +72,7 @@ func (d *doctor) askPeers(ctx context.Context, reports []EndpointReport) (peers 
 }
 
 // addHearsay marks the learned endpoints of a silent member. If another member answers at its address, it adds a row.
-func addHearsay(reports []EndpointReport, m *pb.Member, hearsay cluster.Hearsay) []EndpointReport {
+func (d *doctor) addHearsay(reports []EndpointReport, m *pb.Member, hearsay cluster.Hearsay) []EndpointReport {
 	hasRow := false
 	for i := range reports {
 		r := &reports[i]
@@ -80,7 +80,7 @@ func addHearsay(reports []EndpointReport, m *pb.Member, hearsay cluster.Hearsay)
 			continue
 		}
 
-		if hasRow = true; r.Learned && !r.Denied {
+		if hasRow = true; (r.Learned || d.c.EtcdForward() != nil) && !r.Denied {
 			r.Peers = hearsay
 		}
 	}

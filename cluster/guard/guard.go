@@ -22,10 +22,15 @@ type Refused struct {
 	Method string // HTTP method, or "gRPC"
 	Path   string // URL path, or full gRPC method name: untrusted text
 	Why    string // a clause: "exec runs commands in a container"
+
+	forwarded bool // refused because of the path, in any mode
 }
 
 // Error says what was refused, and why.
 func (r *Refused) Error() string {
+	if r.forwarded {
+		return fmt.Sprintf("%s was not sent: %s", r.Path, r.Why)
+	}
 	return fmt.Sprintf("read-only mode: %s %s was not sent: %s", r.Method, r.Path, r.Why)
 }
 

@@ -187,6 +187,7 @@ func auditOnce(ctx context.Context, f *flags, o audit.Options) (*audit.Report, e
 		return nil, err
 	}
 	warnOfUnreadFiles(env)
+	warnOfForward(c)
 	f.attachSample(env)
 	var r *audit.Report
 	o.Namespaces = given(c)

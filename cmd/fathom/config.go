@@ -372,6 +372,9 @@ func (c *config) context(s settings.Context) error {
 	if _, err := prometheusTarget(s.Prometheus); err != nil {
 		return c.errorf(s.Prometheus.Line, "prometheus: %v", err)
 	}
+	if _, err := forwardOptions(s.Etcd); err != nil {
+		return c.errorf(s.Etcd.Line, "etcd: %v", err)
+	}
 	for _, r := range s.Rules {
 		for _, f := range r.For {
 			if err := c.checkPlugin(f); err != nil {

@@ -123,7 +123,7 @@ func TestMistakesInTheConfiguration(t *testing.T) {
 		"hotkeys:\n  q: pods":                                  ":2: q is already bound to global.quit",
 		"hotkeys:\n  Q: pods\nkeys: {pods.logs: Q}":            ":2: Q is already bound to pods.logs",
 		"hotkeys:\n  foo5: pods":                               `:2: "foo5" is not a valid key`,
-		"contexts:\n  prod:\n    colour: red":                  `:3: unknown field "colour"; valid fields: color, locked, rules, namespaces, record and prometheus`,
+		"contexts:\n  prod:\n    colour: red":                  `:3: unknown field "colour"; valid fields: color, locked, rules, namespaces, record, prometheus and etcd`,
 		"contexts:\n  prod:\n    color: crimson":               `:3: "crimson" is not a colour; use red, orange`,
 		"contexts:\n  prod:\n    locked: yes please":           `:3: locked: invalid value "yes please": use true or false`,
 		"contexts:\n  prod:\n    locked:":                      `:3: locked: invalid value "": use true or false`,

@@ -77,6 +77,7 @@ func runDoctor(ctx context.Context, f *flags, out string, check bool) error {
 	}
 	defer c.Close()
 	_ = logInForCommand(ctx, c) // the report has the failure
+	forwardEtcd(ctx, c)
 	namespace := watchers.OneOf(c.Identity().Namespace)
 	if f.allNS {
 		namespace = ""

@@ -74,7 +74,7 @@ func (f *flags) logInToPrint(ctx context.Context, c *cluster.Cluster, line strin
 
 	name, _, _ := strings.Cut(strings.TrimPrefix(line, `\`), " ")
 	view := declaredView(name)
-	if view.Etcd || view.Needs.Has(views.Host) || view.Name == "contexts" || view.Name == "journal" {
+	if view.Etcd && !c.WantsForward() || view.Needs.Has(views.Host) || view.Name == "contexts" || view.Name == "journal" {
 		return nil
 	}
 

@@ -175,6 +175,7 @@ func printView(ctx context.Context, f *flags, what printing) error {
 	}
 	defer env.Close()
 	warnOfUnreadFiles(env)
+	warnOfForward(c)
 	if what.afterOpening > 0 {
 		var stop context.CancelFunc
 		ctx, stop = context.WithTimeout(ctx, what.afterOpening)

@@ -145,6 +145,7 @@ namespace, sort order, columns and command history are saved per context.`,
 	p.StringVar(&f.etcd.CACert, "etcd-cacert", "", "CA file for verifying etcd server certificates")
 	p.StringVar(&f.etcd.Cert, "etcd-cert", "", "client certificate for etcd")
 	p.StringVar(&f.etcd.Key, "etcd-key", "", "client key for etcd")
+	p.BoolVar(&f.etcd.Forward, "etcd-forward", false, "read etcd through port-forwards; without --etcd-cert, only metrics and logs")
 	p.StringVar(&f.etcd.Prefix, "etcd-prefix", "", "the API server's etcd key prefix (also FATHOM_ETCD_PREFIX; default: auto-detected)")
 	p.StringSliceVar(&f.etcd.MetricsURLs, "etcd-metrics-urls", nil, "comma-separated etcd metrics URLs (default: from the static pod manifests, then the client URLs)")
 	p.StringVar(&f.etcd.HostRoot, "host-root", "/", "mount point of the control-plane node's root filesystem, for etcd discovery and :host")
@@ -192,6 +193,9 @@ func (f *flags) options() cluster.Options {
 	o.KubeOptional = f.filesOnly || f.source.fromFile() || f.auditLog.isSet()
 	o.AuditLogs = f.auditLog.paths
 	o.Prometheus, o.PrometheusOf = f.prometheus, f.config.prometheusOf()
+	if !f.noEtcd {
+		o.ForwardOf = f.config.forwardOf()
+	}
 	if f.wantsDemo {
 		o.Demo = true
 		o.Etcd = f.demoEtcd()

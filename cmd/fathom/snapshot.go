@@ -111,6 +111,12 @@ func snapshotSave(ctx context.Context, f *flags, file, member string, force bool
 		return err
 	}
 	defer c.Close()
+	if c.WantsForward() {
+		if err := logInForCommand(ctx, c); err != nil {
+			return err
+		}
+	}
+	forwardEtcd(ctx, c)
 	if err := (&views.Env{Cluster: c}).Lacks(views.Etcd); err != nil {
 		return fmt.Errorf("cannot take a snapshot without an etcd connection: %w", err)
 	}

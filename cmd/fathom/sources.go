@@ -219,8 +219,8 @@ func (s *source) Connect(ctx context.Context, name string) (*pane.Source, error)
 	return s.all.connect(ctx, name)
 }
 
-func (all *sources) connect(ctx context.Context, name string) (*pane.Source, error) {
-	c, err := cluster.Open(all.opts.WithContext(name))
+func (all *sources) openAndLogIn(ctx context.Context, opts cluster.Options) (*cluster.Cluster, error) {
+	c, err := cluster.Open(opts)
 	if err != nil {
 		return nil, err
 	}
@@ -231,12 +231,27 @@ func (all *sources) connect(ctx context.Context, name string) (*pane.Source, err
 		}
 	}
 
+	return c, nil
+}
+
+func (all *sources) connect(ctx context.Context, name string) (*pane.Source, error) {
+	c, err := all.openAndLogIn(ctx, all.opts.WithContext(name))
+	if err != nil {
+		return nil, err
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, reachPatience)
 	defer cancel()
 
 	if err := reach(ctx, c, all.opts, all.first()); err != nil {
 		return nil, err
 	}
+	c.ForwardEtcd(ctx)
+	return all.wire(ctx, c)
+}
+
+// wire makes a source of a connection, once its resources are known.
+func (all *sources) wire(ctx context.Context, c *cluster.Cluster) (*pane.Source, error) {
 	env, err := app.WireFrom(all.screen.Context(), all.process, c, app.Source{Name: stored.Auto, Files: all.files, Lasting: true}, all.crash)
 	if err != nil {
 		return nil, err

@@ -48,6 +48,7 @@ type member struct {
 	PeerCertNotAfter   *string  `json:"peerCertNotAfter"`
 	Metrics            string   `json:"metrics"`
 	Peers              string   `json:"peers"`
+	Source             string   `json:"source"`
 }
 
 func members(t *testing.T, env []string) []member {

@@ -63,6 +63,14 @@ type Pauser interface {
 	AwaitDiscovery(ctx context.Context)
 }
 
+// EtcdForwarder is a Lifecycle whose context may reach etcd through its API server.
+type EtcdForwarder interface {
+	// CanForwardEtcd says why ForwardEtcd is pointless, or returns nil. It does not block.
+	CanForwardEtcd() error
+	// ForwardEtcd opens the context's present again, with port-forwards to etcd.
+	ForwardEtcd(ctx context.Context) (*Source, error)
+}
+
 // SourceMsg switches every pane without a source of its own. Word is an argument of :source.
 type SourceMsg struct{ Word string }
 

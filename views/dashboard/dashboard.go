@@ -55,7 +55,7 @@ func newDashboard(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	}
 
 	cluster, raft, keys := builtIn(3, "faults", "apps", "pods"), builtIn(2, "members"), builtIn(2, "keys")
-	if env.Lacks(views.Etcd) != nil {
+	if !env.HasEtcdStatus() {
 		cluster, raft = builtIn(3, "faults", "pods"), builtIn(2, "apps")
 	}
 	if env.Lacks(views.EtcdKeys) != nil {

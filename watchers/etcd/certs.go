@@ -37,6 +37,9 @@ const (
 func (w *Watcher) lookAtCerts(ctx context.Context, c *conn) {
 	for next := w.started.Add(w.timing.certs / 600); w.until(ctx, next); {
 		peers, known := w.model.peerURLs(c)
+		if w.etcd.Forward() != nil { // a port-forward leads to localhost, where no peer port listens
+			peers = nil
+		}
 		certs := []Certificate{w.lookAtCert(ctx, CertServer, c.member.Endpoint)}
 		for _, u := range peers {
 			certs = append(certs, w.lookAtCert(ctx, CertPeer, u))

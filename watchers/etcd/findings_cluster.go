@@ -31,6 +31,9 @@ func (m *model) clusterFindings(ds *drafts, s *Snapshot, now time.Time) {
 		d := ds.add(FoundNoQuorum, finding.Critical, nil, "quorum unknown: %s", q.Why)
 		d.Meaning = "Either etcd is down, or fathom cannot reach it."
 		d.Next = "Check the endpoints and the network. On a control-plane node, run fathom host."
+		if m.forwarded {
+			d.Next = "Port-forwards need the API server and the kubelets. Run fathom host on a control-plane node over SSH."
+		}
 	} else if s.Polled && q.Lost {
 		ds.add(FoundNoQuorum, finding.Critical, nil, "no quorum: %s", q.Why)
 	}
@@ -47,7 +50,7 @@ func (m *model) clusterFindings(ds *drafts, s *Snapshot, now time.Time) {
 	hostFindings(ds, s)
 	leaders := map[[2]uint64]*MemberRow{} // by cluster and term: the member that reports the leader
 	for _, r := range s.Members {
-		if !r.Reachable || r.LeaderID == 0 {
+		if !r.Reachable || r.LeaderID == 0 || r.FromPod && r.Term == 0 {
 			continue
 		}
 		at := [2]uint64{r.ClusterID, r.Term}

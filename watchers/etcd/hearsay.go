@@ -9,9 +9,13 @@ import (
 	"fathom/cluster"
 )
 
+// peerTimeout is how long peers may take to notice a member that hangs (rafthttp.ConnReadTimeout, and a poll).
+const peerTimeout = 8 * time.Second
+
 // addHearsay adds what the peers report to the rows of members that may be out of reach only from here. The caller holds m.mu.
 func (m *model) addHearsay(rows []*MemberRow, now time.Time) {
 	var taken []string
+	oldest := now
 	var reports []cluster.ActivePeers
 	for _, c := range m.conns {
 		if c.ok {
@@ -19,6 +23,9 @@ func (m *model) addHearsay(rows []*MemberRow, now time.Time) {
 		}
 		if q := c.metrics; (c.ok || c.denied) && q != nil && q.ActivePeers != nil && now.Sub(q.At) <= meterFresh {
 			reports = append(reports, q.ActivePeers)
+			if q.At.Before(oldest) {
+				oldest = q.At
+			}
 		}
 	}
 
@@ -28,6 +35,10 @@ func (m *model) addHearsay(rows []*MemberRow, now time.Time) {
 		}
 		if !m.polled && m.awaitsMetrics() {
 			r.Polled = false
+			continue
+		}
+
+		if !r.LastSeen.IsZero() && oldest.Sub(r.LastSeen) < peerTimeout {
 			continue
 		}
 
@@ -44,6 +55,10 @@ func (m *model) addHearsay(rows []*MemberRow, now time.Time) {
 func (m *model) mayBeOutOfReach(r *MemberRow) bool {
 	if r.Role != Unreachable || !r.Polled || r.MemberID == 0 {
 		return false
+	}
+
+	if m.forwarded { // the path may fail at any time, as with a kubelet that restarts
+		return true
 	}
 
 	given := slices.ContainsFunc(m.conns, func(c *conn) bool { return !c.member.Learned && !c.ok && c.member.Endpoint == r.Endpoint })

@@ -68,6 +68,10 @@ type MemberRow struct {
 
 	Growth Growth
 
+	// FromPod is [Snapshot.FromPods]. TermWhy then says why Term is unknown, if it is.
+	FromPod bool
+	TermWhy string
+
 	// Hearsay is what the other members report about one that may be out of reach only from here.
 	Hearsay cluster.Hearsay
 

@@ -39,12 +39,28 @@ const (
 	nameStarted           = "process_start_time_seconds"
 )
 
+// The metrics that stand in for a member's status.
+const (
+	nameHasLeader    = "etcd_server_has_leader"
+	nameIsLeader     = "etcd_server_is_leader"
+	nameIsLearner    = "etcd_server_is_learner"
+	nameVersion      = "etcd_server_version"
+	nameCommitted    = "etcd_server_proposals_committed_total" // the commit index
+	nameApplied      = "etcd_server_proposals_applied_total"   // the applied index
+	nameRevision     = "etcd_debugging_mvcc_current_revision"
+	nameSize         = "etcd_mvcc_db_total_size_in_bytes"
+	nameSizeInUse    = "etcd_mvcc_db_total_size_in_use_in_bytes"
+	nameKnownPeers   = "etcd_network_known_peers" // since etcd 3.6
+	nameSendFailures = "etcd_network_peer_sent_failures_total"
+)
+
 // wanted are the metrics that are parsed. The other nine tenths of the text are skipped.
 var wanted = map[string]bool{
 	nameID: true, nameFsync: true, nameCommit: true, nameRTT: true, namePending: true, nameFailed: true, nameSlowApply: true,
 	nameHeartbeatFailures: true, nameLeaderChanges: true, nameSlowWatchers: true,
 	nameCompactRevision: true, nameKeys: true, nameQuota: true, nameResident: true, nameStarted: true,
-	nameActivePeers: true,
+	nameActivePeers: true, nameHasLeader: true, nameIsLeader: true, nameIsLearner: true, nameVersion: true, nameCommitted: true,
+	nameApplied: true, nameRevision: true, nameSize: true, nameSizeInUse: true, nameKnownPeers: true, nameSendFailures: true,
 }
 
 // reading is the result of reading a member's metrics once.
@@ -57,6 +73,10 @@ type reading struct {
 	rtt     map[uint64]histogram // by peer
 	active  cluster.ActivePeers
 	started float64 // process_start_time_seconds; 0 if missing
+
+	version      string
+	known        cluster.ActivePeers // false for a removed member
+	sendFailures map[uint64]float64
 }
 
 // histogram is a histogram as in Prometheus: cumulative, by upper bound.
@@ -77,6 +97,7 @@ func parseMetrics(r io.Reader, at time.Time) (*reading, error) {
 		return nil, fmt.Errorf("the response is not in Prometheus text format: %w", err)
 	}
 	out := &reading{at: at, values: map[string]float64{}, rtt: map[uint64]histogram{}, active: cluster.ActivePeers{}}
+	out.known, out.sendFailures = cluster.ActivePeers{}, map[uint64]float64{}
 	for name, f := range families {
 		switch name {
 		case nameID:
@@ -88,6 +109,18 @@ func parseMetrics(r io.Reader, at time.Time) (*reading, error) {
 		case nameActivePeers:
 			for _, m := range f.GetMetric() {
 				out.active[hexLabel(m, "Remote")] = m.GetGauge().GetValue() > 0
+			}
+		case nameKnownPeers:
+			for _, m := range f.GetMetric() {
+				out.known[hexLabel(m, "Remote")] = m.GetGauge().GetValue() > 0
+			}
+		case nameSendFailures:
+			for _, m := range f.GetMetric() {
+				out.sendFailures[hexLabel(m, "To")] = m.GetCounter().GetValue()
+			}
+		case nameVersion:
+			for _, label := range f.GetMetric()[0].GetLabel() {
+				out.version = label.GetValue() // server_version is the only one
 			}
 		case nameRTT:
 			for _, m := range f.GetMetric() {

@@ -43,6 +43,10 @@ type model struct {
 	names   map[uint64]string // including members that are no longer in the list
 	contact time.Time         // when any member last responded
 	gen     uint64
+
+	forwarded bool     // the members are reached through the API server
+	fromPods  bool     // Snapshot.FromPods
+	peers     []uint64 // with fromPods: the members' IDs; nil if unknown
 }
 
 // conn is the state of one endpoint.
@@ -69,6 +73,12 @@ type conn struct {
 	askedList bool // there has been an answer or an error for the list at least once
 	differs   int  // how often in a row its list differed from the current one in the same way
 	compared  string
+
+	// Only for a pod.
+	name    string
+	termWhy string
+	won     []Leadership
+	peers   []uint64
 }
 
 // kine reports whether the endpoint last responded as kine. It stays true while kine is down, so that it does not count
@@ -157,8 +167,10 @@ func (m *model) answered(c *conn, asked, now time.Time, st *pb.StatusResponse) {
 		k = &known{first: now}
 		m.known[c.key] = k
 	}
-	m.wentBack(k, now, h, st)
-	m.appliedAhead(k, now, h, st)
+	if !m.fromPods { // gauges are 0 for a moment after a restart, and the term may be unknown
+		m.wentBack(k, now, h, st)
+		m.appliedAhead(k, now, h, st)
+	}
 	r := &k.row
 	r.MemberID, r.ClusterID, r.LastSeen, r.StatusRTT = h.MemberId, h.ClusterId, now, now.Sub(asked)
 	r.Errors = nil

@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,7 +26,7 @@ func (w *Watcher) poll(ctx context.Context, c *conn) {
 		}
 		now := time.Now()
 		if err != nil {
-			w.model.failed(c, now, Explain(err, w.timing.pollTimeout), IsDenied(err))
+			w.model.failed(c, now, cmp.Or(w.etcd.Forward().Failure(c.member.Endpoint), Explain(err, w.timing.pollTimeout)), IsDenied(err))
 		} else {
 			w.model.answered(c, asked, now, st)
 		}

@@ -46,7 +46,7 @@ func quorum(rows []*MemberRow, now time.Time, fresh time.Duration) Quorum {
 	// later than the leader.
 	votes := map[uint64]int{}
 	var q Quorum
-	var reads, answered, denied, confirmed int
+	var reads, answered, denied, confirmed, unnamed int
 	polled := true
 	for _, r := range rows {
 		polled = polled && r.Polled
@@ -66,6 +66,8 @@ func quorum(rows []*MemberRow, now time.Time, fresh time.Duration) Quorum {
 		q.Reachable++
 		if r.Role == Denied {
 			denied++
+		} else if r.LeaderID == someLeader {
+			unnamed++
 		} else if r.LeaderID != 0 {
 			votes[r.LeaderID]++
 		}
@@ -78,6 +80,15 @@ func quorum(rows []*MemberRow, now time.Time, fresh time.Duration) Quorum {
 				}
 			}
 		}
+	}
+	if unnamed > 0 { // they are taken to follow the leader that the others name, if there is only one
+		leader := uint64(someLeader)
+		for named := range votes {
+			if len(votes) == 1 {
+				leader = named
+			}
+		}
+		votes[leader] += unnamed
 	}
 	following := 0
 	for leader, n := range votes { // at most one leader has more than half
@@ -126,9 +137,12 @@ func (m *model) snapshot(now time.Time, fresh time.Duration) *Snapshot {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	rows := m.rows()
+	if m.fromPods {
+		rows = m.completePodRows(rows)
+	}
 	m.addHearsay(rows, now)
 	m.polled = m.polled || m.complete() && !slices.ContainsFunc(rows, func(r *MemberRow) bool { return !r.Polled })
-	s := &Snapshot{Gen: m.gen + 1, At: now, Polled: m.polled, ClusterID: m.clusterID()}
+	s := &Snapshot{Gen: m.gen + 1, At: now, Polled: m.polled, ClusterID: m.clusterID(), FromPods: m.fromPods}
 	any := false
 	for _, c := range m.conns {
 		any = any || c.polled
@@ -140,6 +154,12 @@ func (m *model) snapshot(now time.Time, fresh time.Duration) *Snapshot {
 	m.gen++
 	s.Members, s.OurCert = rows, m.ours
 	s.Quorum = quorum(s.Members, now, fresh)
+	if s.Quorum.Leader == someLeader {
+		s.Quorum.Leader = 0
+	}
+	if m.fromPods && len(m.line) == 0 {
+		m.recallElections(&s.Quorum)
+	}
 	if s.Kine {
 		s.Quorum = Quorum{Why: kine}
 	} else {

@@ -26,6 +26,8 @@ type Leadership struct {
 	FromName string
 	// Without is how long there was no leader before this one, to the second. It is 0 if no gap was seen.
 	Without time.Duration
+	// Logged means that it had begun when we started to watch, and that At is from the leader's log.
+	Logged bool
 	// Moved means that fathom transferred the leadership.
 	Moved bool
 	// Before says what happened in the half minute before the change, the most likely cause first. It may grow for some
@@ -101,7 +103,7 @@ func (m *model) follow(q *Quorum, now time.Time) {
 		if now.Sub(m.gap) >= gapLeast && m.polled && (last < 0 || m.line[last].Leader != 0) {
 			m.enter(Leadership{At: m.gap, Term: q.Term, From: m.lead.id, First: last < 0})
 		}
-	case q.Leader == m.lead.id && q.Term > m.lead.term && m.gap.IsZero() && now.Sub(m.lead.since) < termLate:
+	case q.Leader == m.lead.id && q.Term > m.lead.term && m.gap.IsZero() && (now.Sub(m.lead.since) < termLate || m.lead.term == 0):
 		// A status contains the term of the last applied entry (server/etcdserver/server.go, Term), which changes later
 		// than the leader.
 		m.lead.term = q.Term
@@ -141,7 +143,7 @@ func (m *model) explain(now time.Time) {
 		if now.Sub(l.At) > omenAfter {
 			return
 		}
-		if l.First {
+		if l.First || l.Logged {
 			continue
 		}
 		moved := m.moved.To == l.Leader && l.Leader != 0 && !m.moved.At.IsZero() && l.At.Sub(m.moved.At) < omenBefore && m.moved.At.Sub(l.At) < time.Second

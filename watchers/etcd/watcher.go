@@ -40,6 +40,9 @@ type Snapshot struct {
 	// Kine is set if the endpoint is kine (k3s on a database), which implements part of etcd's API but has no members
 	// and no Raft. State is then Unsupported and says so.
 	Kine bool
+	// FromPods is set if all of this comes from the members' metrics and logs. Alarms and read latencies are then unknown,
+	// as are a term of 0, and a leader of 0 while there is a quorum.
+	FromPods bool
 }
 
 // Find returns the index of a member's row.
@@ -87,13 +90,25 @@ type Watcher struct {
 }
 
 // NewWatcher starts polling. It ends with Close, or with the group.
-func NewWatcher(g *run.Group, e *cluster.Etcd) *Watcher { return newWatcher(g, e, usual) }
+func NewWatcher(g *run.Group, e *cluster.Etcd) *Watcher {
+	t := usual
+	if e.Forward() != nil { // the API server may be far away
+		t.pollTimeout, t.probeTimeout, t.metricsTimeout = 3*time.Second, 3*time.Second, podTimeout
+	}
+	return newWatcher(g, e, t)
+}
 
-func newWatcher(g *run.Group, e *cluster.Etcd, t timing) *Watcher {
+func newIdleWatcher(g *run.Group, t timing) *Watcher {
 	now := time.Now()
-	w := &Watcher{etcd: e, group: g.Child(), timing: t, started: now, model: newModel(now), dirty: make(chan struct{}, 1)}
+	w := &Watcher{group: g.Child(), timing: t, started: now, model: newModel(now), dirty: make(chan struct{}, 1)}
 	w.attention.span, w.attention.looked = t.attention, now
 	w.cur.Store(&Snapshot{At: now, State: feed.State{Phase: feed.Connecting, Since: now}})
+	return w
+}
+
+func newWatcher(g *run.Group, e *cluster.Etcd, t timing) *Watcher {
+	w := newIdleWatcher(g, t)
+	w.etcd, w.model.forwarded = e, e.Forward() != nil
 	w.adopt()
 	w.group.Go("etcd: snapshots", w.publish)
 	w.group.Go("etcd: compaction and our certificate", w.keepHouse)
@@ -144,8 +159,10 @@ func (w *Watcher) publish(ctx context.Context) {
 		case <-tick.C:
 		case <-w.dirty:
 		}
-		w.adopt()
-		w.model.with(func() { w.model.moved = w.etcd.LastMove() })
+		if w.etcd != nil {
+			w.adopt()
+			w.model.with(func() { w.model.moved = w.etcd.LastMove() })
+		}
 		if s := w.model.snapshot(time.Now(), w.timing.probe+2*w.timing.probeTimeout); s != nil {
 			w.cur.Store(s)
 			w.attention.feel(uneasy(s))

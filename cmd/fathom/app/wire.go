@@ -114,6 +114,8 @@ func startWatchers(env *views.Env, node *host.Host, serves bool) {
 	if e := c.Etcd(); e != nil {
 		env.Etcd = etcd.NewWatcher(g, e)
 		env.Check = check.New(g, env.Etcd)
+	} else if f := c.EtcdForward(); f != nil {
+		env.Etcd = etcd.NewPodWatcher(g, f)
 	}
 	if node != nil {
 		env.Host, env.OfHost = outage.Watch(g, node), serves
@@ -139,6 +141,10 @@ func startWatchers(env *views.Env, node *host.Host, serves bool) {
 
 // WireObjects is like [WireFrom], without the watchers that ask servers by themselves. Only the hub's heartbeat does.
 func WireObjects(ctx context.Context, p *views.Process, c *cluster.Cluster, from Source, onPanic func(run.Panic)) (*views.Env, error) {
+	if !from.Member && !from.isSaved() {
+		c.ForwardEtcd(ctx)
+	}
+
 	env := &views.Env{Process: p, Cluster: c, Group: run.NewGroup(ctx, onPanic), Changes: run.NewGroup(ctx, onPanic)}
 	if err := wireObjects(env, from); err != nil {
 		env.Close()

@@ -50,6 +50,7 @@ type Context struct {
 	Record     Text   `yaml:"record" help:"Directory in which to record the history, as with --record. {context} is replaced by the context's name."`
 
 	Prometheus Prometheus `yaml:"prometheus" help:"The source of usage history and alerts."`
+	Etcd       Etcd       `yaml:"etcd" help:"Access to etcd through the API server."`
 }
 
 // Rule restricts what fathom changes in a context.

@@ -45,7 +45,7 @@ func FindingsView() views.View {
 	return views.View{
 		Name: "findings", Aliases: []string{"finding", "advisor", "wrong"}, Help: "etcd problems, known bugs and remediation",
 		Keys: []views.Key{views.NewKey("findings.member", "o", "go to member", (*findings).goToMember).Hinted()},
-		Over: []keymap.Scope{keymap.Table}, Needs: views.Etcd, Open: newFindings,
+		Over: []keymap.Scope{keymap.Table}, Needs: views.Etcd, FromPods: true, Open: newFindings,
 	}
 }
 

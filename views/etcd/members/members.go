@@ -15,6 +15,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	"fathom/cluster"
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -40,6 +41,7 @@ func View() views.View {
 			views.NewKey("members.consistency", "H", "check data consistency", views.To("consistency")),
 		},
 		On: []string{"members"}, Over: []keymap.Scope{keymap.On("etcd"), keymap.Table}, Needs: views.Etcd, Open: newMembers,
+		FromPods: true,
 	}
 }
 
@@ -89,6 +91,9 @@ func (p *members) turnTimeline() tea.Cmd {
 
 // Targets implements Actor. Some actions concern the whole cluster, and some only one member at a time.
 func (p *members) Targets(a actions.Action) ([]actions.Target, string) {
+	if p.etcd.FromPods {
+		return nil, cluster.ForwardRefusal
+	}
 	if a.Applies("etcd") {
 		return clusterTarget(p.Env.Cluster.Recognition().EtcdName(), p.etcd)
 	}
@@ -103,12 +108,16 @@ var memberKeys = []string{"name", "id", "endpoint", "role", "term", "commitIndex
 	"dbSizeInUse", "quota", "version", "storageVersion", "reachable", "errors", "peerUrls", "isLearner", "lagPerSecond", "fragmentation",
 	"growthBytesPerSecond", "quotaSecondsLeft", "serializableReadSeconds", "linearizableReadSeconds", "peerRoundTripP99Seconds",
 	"walFsyncP99Seconds", "backendCommitP99Seconds", "proposalsPending", "proposalsFailed", "slowApplies", "heartbeatFailures", "leaderChanges",
-	"clientCertNotAfter", "peerCertNotAfter", "metrics", "peers"}
+	"clientCertNotAfter", "peerCertNotAfter", "metrics", "peers", "source"}
 
 func memberValues(m *etcd.MemberRow) []any {
 	id := ""
 	if m.MemberID != 0 {
 		id = m.ID()
+	}
+	source := "status"
+	if m.FromPod {
+		source = "metrics"
 	}
 	trend, trending := m.LagTrend()
 	values := []any{m.Name, id, m.Endpoint, string(m.Role), m.Term, m.CommitIndex, m.AppliedIndex, m.Lag, m.Revision, m.DBSize,
@@ -116,6 +125,9 @@ func memberValues(m *etcd.MemberRow) []any {
 		known(math.Round(trend*10)/10, trending), known(fragmentation(m), m.DBSizeInUse > 0), known(m.Growth.BytesPerSecond, m.Growth.Known),
 		known(m.Growth.UntilQuota.Seconds(), m.Growth.Known && m.Growth.UntilQuota > 0),
 		known(m.Serializable.RTT.Seconds(), m.Serializable.OK()), known(m.Linearizable.RTT.Seconds(), m.Linearizable.OK())}
+	if m.FromPod && m.Term == 0 {
+		values[slices.Index(memberKeys, "term")] = nil
+	}
 	for _, i := range []int{2, 0, 1} { // in the order of memberKeys
 		d := quantiles[i].of(m)
 		values = append(values, known(d.Seconds(), d >= 0))
@@ -125,7 +137,7 @@ func memberValues(m *etcd.MemberRow) []any {
 		values = append(values, known(total, total >= 0))
 	}
 	values = append(values, list.TimeValue(firstEnd(m.Certs, etcd.CertServer).NotAfter), list.TimeValue(firstEnd(m.Certs, etcd.CertPeer).NotAfter))
-	return append(values, metricsState(m), string(m.Hearsay))
+	return append(values, metricsState(m), string(m.Hearsay), source)
 }
 
 // known returns nil, which is null in JSON, for unknown values.

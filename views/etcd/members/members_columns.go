@@ -69,7 +69,7 @@ func memberColumns(env *views.Env) []list.Column {
 		}).WithPriority(0).WithWidth(16).WithMax(40), // the ID if a member has no name
 		list.Styled("ROLE", "role", func(m M) (string, theme.Style) { return memberRole(g, m) }).WithMin(14).WithWidth(14),
 		{Title: "STATUS", Key: "status", Width: 19, Max: 30, Cell: func(r feed.Row, now time.Time) (string, theme.Style) { return memberStatus(g, r.(M), now) }},
-		count("TERM", "term", func(m M) uint64 { return m.Term }).WithPriority(6),
+		number("TERM", "term", func(m M) float64 { return float64(m.Term) }, termCell).WithPriority(6),
 		count("COMMIT", "commitIndex", func(m M) uint64 { return m.CommitIndex }).WithPriority(10),
 		count("APPLIED", "appliedIndex", func(m M) uint64 { return m.AppliedIndex }).WithPriority(10),
 		number("LAG", "lag", func(m M) float64 { return float64(m.Lag) }, func(m M) (string, theme.Style) { return lagCell(g, m) }).WithPriority(2),
@@ -143,6 +143,24 @@ func memberColumns(env *views.Env) []list.Column {
 	return cols
 }
 
+func termCell(m *etcd.MemberRow) (string, theme.Style) {
+	switch {
+	case m.LastRole == etcd.Kine:
+		return "-", theme.Dim
+	case m.FromPod && m.Term == 0:
+		return "?", theme.Dim
+	}
+	return fmt.Sprint(m.Term), theme.Default
+}
+
+// termText is for sentences. No term is 0 once a member has started.
+func termText(term uint64) string {
+	if term == 0 {
+		return "unknown"
+	}
+	return fmt.Sprint(term)
+}
+
 func quotaUsed(m *etcd.MemberRow) float64 {
 	q := memberQuota(m)
 	if q <= 0 {
@@ -206,6 +224,8 @@ func memberStatus(g *theme.Glyphs, m *etcd.MemberRow, now time.Time) (string, th
 		return string(g.Warn) + " reads fail", theme.Warn
 	case m.Linearizable.Err != "" && !m.IsLearner:
 		return string(g.Warn) + " stale reads", theme.Warn
+	case m.FromPod: // alarms and failing reads would not show
+		return string(g.Good) + " up", theme.Good
 	}
 	return string(g.Good) + " healthy", theme.Good
 }

@@ -30,7 +30,9 @@ func (p *members) drawDetail(a draw.Area, m *etcd.MemberRow, graphs bool, now ti
 func (p *members) memberFacts(m *etcd.MemberRow, w, h int, graphs bool, now time.Time) *detail.Facts {
 	f := &detail.Facts{Width: w, Label: 13}
 	seen := !m.LastSeen.IsZero()
-	if errs := memberErrors(m); len(errs) == 0 {
+	if errs := memberErrors(m); len(errs) == 0 && m.FromPod {
+		f.Text("errors", theme.Dim, "alarms are unknown without a client certificate")
+	} else if len(errs) == 0 {
 		f.Text("errors", theme.Dim, "none")
 	} else if m.Hearsay.Excuses() {
 		f.Text("errors", theme.Dim, errs...)
@@ -60,9 +62,16 @@ func (p *members) memberFacts(m *etcd.MemberRow, w, h int, graphs bool, now time
 	f.Spans("certificates", certSpans(m, now)...)
 	if seen {
 		if m.LastRole != etcd.Kine {
-			f.Text("raft", theme.Default, fmt.Sprintf("term %d, commit %d, applied %d; revision %d", m.Term, m.CommitIndex, m.AppliedIndex, m.Revision))
+			f.Text("raft", theme.Default, fmt.Sprintf("term %s, commit %d, applied %d; revision %d",
+				termText(m.Term), m.CommitIndex, m.AppliedIndex, m.Revision))
+		}
+		if m.TermWhy != "" {
+			f.Text("", theme.Dim, m.TermWhy)
 		}
 		version := fmt.Sprintf("%s, storage %s", cmp.Or(m.Version, "unknown"), cmp.Or(m.StorageVersion, "unknown (requires etcd 3.6)"))
+		if m.FromPod {
+			version = m.Version
+		}
 		if m.Downgrade != "" {
 			version += fmt.Sprintf(", a downgrade to %s is enabled", m.Downgrade)
 		}

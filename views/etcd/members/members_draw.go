@@ -67,8 +67,12 @@ func (p *members) drawHead(a draw.Area, now time.Time) int {
 		lines = [][]draw.Span{quorum.Spans, leader.Spans}
 	}
 
+	if p.etcd.FromPods {
+		lines = append(lines, []draw.Span{detail.Span(theme.Dim, "source: metrics and pod logs, through port-forwards")})
+	}
+
 	for y, line := range lines {
-		a.Spans(2*y, y, a.W(), line)
+		a.Spans(2*min(y, 1), y, a.W(), line)
 	}
 	if isTight {
 		return len(lines)
@@ -131,11 +135,13 @@ func (p *members) sayLeader(line *detail.Clauses, now time.Time) {
 		return
 	case q.Leader != 0:
 		line.Say(theme.Strong, "leader %s", cmp.Or(q.LeaderName, fmt.Sprintf("%x", q.Leader)))
+	case q.Has && p.etcd.FromPods:
+		line.Say(theme.Dim, "leader unknown")
 	case q.Has:
 		line.Say(theme.Bad, "no leader")
 	}
 
-	line.Say(theme.Default, "term %d", q.Term)
+	line.Say(theme.Default, "term %s", termText(q.Term))
 	if q.Leader != 0 && q.Changes > 0 { // otherwise it was elected before fathom started
 		line.Say(theme.Dim, "for %s", figure.Age(now.Sub(q.LeaderSince)))
 	}
@@ -222,9 +228,10 @@ func (p *members) leadershipFacts(f *detail.Facts, l *etcd.Leadership, follows b
 	if l.Leader == 0 {
 		style = theme.Bad
 	}
-	f.Text(l.At.Format("15:04:05"), style, fmt.Sprintf("term %d: %s, %s ago", l.Term, leadershipText(l), figure.Age(max(0, now.Sub(l.At)))))
+	f.Text(l.At.Format("15:04:05"), style,
+		fmt.Sprintf("term %s: %s, %s ago", termText(l.Term), leadershipText(l), figure.Age(max(0, now.Sub(l.At)))))
 	switch {
-	case l.First:
+	case l.First, l.Logged:
 	case len(l.Before) > 0:
 		f.Text("   before", theme.Warn, l.Before[0])
 		f.Text("", theme.Default, l.Before[1:]...)

@@ -110,6 +110,10 @@ func (p *members) drawNoFindings(a draw.Area) {
 		text = safe.Sprintf("no problems found; version advisories: %d (w)", n)
 	}
 
+	if p.etcd.FromPods {
+		text = safe.Lit("no problems in the metrics; alarms are unknown")
+	}
+
 	a.Glyph(0, 0, theme.Good, p.Env.Theme.Glyphs().Good)
 	a.Text(2, 0, theme.Dim, text)
 }

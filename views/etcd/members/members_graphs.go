@@ -47,6 +47,9 @@ func measuresOf(m *etcd.MemberRow) []measure {
 		{name: "read", get: duration(func(s *etcd.Sample) time.Duration { return s.RTT }), text: ms, lack: unread,
 			more: detail.Span(theme.Default, "serializable %s", readText(m.Serializable))},
 	}
+	if m.FromPod { // reads need a client certificate
+		all = all[:1]
+	}
 	for i := range quantiles {
 		q := &quantiles[i]
 		all = append(all, measure{name: q.name, get: duration(q.then), text: ms, warn: float64(q.warn), lack: q.lack(m)})

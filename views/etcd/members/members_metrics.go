@@ -150,6 +150,9 @@ func countSpans(m *etcd.MemberRow, counters []counter) []draw.Span {
 
 // certSpans says when the member's certificates expire.
 func certSpans(m *etcd.MemberRow, now time.Time) []draw.Span {
+	if m.FromPod {
+		return []draw.Span{detail.Span(theme.Dim, "not checked")}
+	}
 	if len(m.Certs) == 0 {
 		return []draw.Span{detail.Span(theme.Dim, "not checked yet, or TLS is disabled")}
 	}

@@ -30,6 +30,9 @@ func layOutStrip(timeline []etcd.Leadership, width int, now time.Time) []segment
 		if s.Leader != 0 {
 			name := safe.String(cmp.Or(s.LeaderName, fmt.Sprintf("%x", s.Leader)))
 			s.label = safe.Sprintf("%s t%d", draw.Apart(name, nil, nameWidth), s.Term)
+			if s.Term == 0 {
+				s.label = safe.Sprintf("%s t?", draw.Apart(name, nil, nameWidth))
+			}
 		}
 
 		if s.width = s.label.Width() + 2; s.width > width {
