@@ -36,8 +36,13 @@ func (m *Model) forwardEtcd() tea.Cmd {
 		return nil
 	}
 
+	// In k9s this key hides the header, so one press is no request for port-forwards into the control plane.
 	sessions, statuses := m.o.Sessions.In(old.Name.Context)
-	if !m.mayLose(unfinished(sessions, statuses, old.Kept()), "etcd forward", "Pressing the key again", "reconnects") {
+	lost := unfinished(sessions, statuses, old.Kept())
+	if len(lost.open) == 0 {
+		lost = loss{open: []string{"Not connected to etcd."}, ends: "port-forwards to its pods"}
+	}
+	if !m.mayLose(lost, "etcd forward", "Pressing the key again", "reconnects") {
 		return nil
 	}
 
