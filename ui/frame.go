@@ -219,9 +219,12 @@ func stateSpans(s feed.State, th *theme.Theme, now time.Time, room int) (spans [
 			word += " " + figure.Age(now.Sub(s.Since))
 		}
 	case feed.Denied:
-		glyph, style, word = g.Bad, theme.Bad, fmt.Sprintf("denied: cannot %s %s", s.Verb, s.Resource)
+		glyph, style, word = g.Bad, theme.Bad, fmt.Sprintf("forbidden: cannot %s %s", s.Verb, s.Resource)
 	default:
 		glyph, style, word = g.Unknown, theme.Dim, "not available"
+		if s.Lacks == coverage.NotServed {
+			word = "not served"
+		}
 		if s.Lacks == coverage.NotCollected && strings.Contains(s.Why, coverage.ErrNotCollected.Error()) { // not: encrypted
 			word = coverage.ErrNotCollected.Error()
 		}

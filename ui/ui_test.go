@@ -9,6 +9,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 	"github.com/charmbracelet/x/exp/golden"
 
+	"fathom/internal/coverage"
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/theme"
@@ -123,13 +124,14 @@ func TestReadOnlyIsAlwaysOnScreen(t *testing.T) {
 func TestStatesAreDrawnInTheCorner(t *testing.T) {
 	s := newScreen(t, 100, 24, theme.Options{})
 	for want, st := range map[string]feed.State{
-		"live":                          {Phase: feed.Live},
-		"not running: exit code 1":      {Phase: feed.Live, Doing: "not running", Why: "exit code 1"},
-		"loading 34,120":                {Phase: feed.Connecting, Loaded: 34120},
-		"stale 42s: connection refused": {Phase: feed.Stale, Since: s.w.now.Add(-42 * time.Second), Why: "connection refused"},
-		"denied: cannot list secrets":   {Phase: feed.Denied, Verb: "list", Resource: "secrets"},
-		"? not available ":              {Phase: feed.Unsupported, Why: "no such resource"}, // the pane says why
-		`stale 1s: bad\u{9b}2J`:         {Phase: feed.Stale, Since: s.w.now.Add(-time.Second), Why: "bad\u009b2J"},
+		"live":                           {Phase: feed.Live},
+		"not running: exit code 1":       {Phase: feed.Live, Doing: "not running", Why: "exit code 1"},
+		"loading 34,120":                 {Phase: feed.Connecting, Loaded: 34120},
+		"stale 42s: connection refused":  {Phase: feed.Stale, Since: s.w.now.Add(-42 * time.Second), Why: "connection refused"},
+		"? not served ":                  {Phase: feed.Unsupported, Lacks: coverage.NotServed},
+		"forbidden: cannot list secrets": {Phase: feed.Denied, Verb: "list", Resource: "secrets"},
+		"? not available ":               {Phase: feed.Unsupported, Why: "no such resource"}, // the pane says why
+		`stale 1s: bad\u{9b}2J`:          {Phase: feed.Stale, Since: s.w.now.Add(-time.Second), Why: "bad\u009b2J"},
 	} {
 		s.w.panes[0].state, s.w.panes[0].dirty = st, true
 		s.send(tickMsg(s.ticker))

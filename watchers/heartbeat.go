@@ -53,6 +53,8 @@ func (h Health) Summary() string {
 		return "the API server is throttling requests"
 	case h.Sick:
 		return "the API server is failing"
+	case h.Failure == cluster.Down:
+		return "the API server is down"
 	default:
 		return "the API server is unreachable"
 	}

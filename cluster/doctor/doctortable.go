@@ -96,7 +96,7 @@ func (k *KubeReport) section() section {
 	s := section{rows: [][]string{{"API SERVER", "FROM", "STATE", "LATENCY", "VERSION", "RESOURCES"}}}
 	if k.Reachable {
 		state := "reachable"
-		if k.Failure == cluster.LoginNeeded || k.Failure == cluster.Throttled {
+		if k.Failure != "" && k.Failure != cluster.Forbidden { // a proxy answers for a server that is down
 			state = string(k.Failure)
 		}
 		s.row(k.Server, k.Source, state, latency(k.LatencyMS), cmp.Or(k.Version, "unknown"), fmt.Sprint(k.Resources))
@@ -117,6 +117,12 @@ func (k *KubeReport) section() section {
 		s.note("API discovery failed: ", p)
 	}
 	s.note("", k.Error)
+	switch k.Failure {
+	case cluster.Down: // its own next step is this command
+		s.note("", "Run sudo fathom on a control-plane node to find the cause.")
+	case cluster.NotServed:
+		s.note("", "Check that the kubeconfig's server is an API server.")
+	}
 	return s
 }
 

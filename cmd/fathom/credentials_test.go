@@ -81,7 +81,7 @@ func testErrorsQuoteNoCredentials(t *testing.T, inURL bool) {
 		defer mu.Unlock()
 		frames[s.String()] = true
 	}}, "--no-etcd", "-c", "pods")
-	if _, err := x.WaitText(time.Minute, "pods", "denied"); err != nil {
+	if _, err := x.WaitText(time.Minute, "pods", "forbidden: cannot list"); err != nil {
 		t.Fatal(err)
 	}
 	for _, view := range []string{"overview", "contexts", "nodes"} {

@@ -96,7 +96,7 @@ func TestTenant(t *testing.T) {
 	if s := term.WaitFor("only shop: forbidden to list pods cluster-wide", "running", "Workloads", "shop/frontend"); strings.Contains(s, "denied") {
 		t.Errorf("the overview of a tenant lists what is denied:\n%s", s)
 	}
-	term.Command("nodes", "denied: cannot list nodes")
+	term.Command("nodes", "forbidden: cannot list nodes")
 	term.Command("faults -A", "─ faults shop ", "live")
 	term.WaitUntil("keys for readable namespaces only", func(s string) bool {
 		header, _, _ := strings.Cut(s, "\n")

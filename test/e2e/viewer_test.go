@@ -10,9 +10,9 @@ import (
 func TestViewer(t *testing.T) {
 	c := sample(t)
 	term := testcluster.Open(t, 100, 30, c.Env(t), "--no-etcd --kubeconfig "+c.ViewerKubeconfig()+" -c nodes")
-	term.WaitFor("denied", "nodes")
+	term.WaitFor("forbidden: cannot list nodes")
 	term.Command("secrets -A")
-	term.WaitFor("denied", "secrets")
+	term.WaitFor("forbidden: cannot list secrets")
 	term.Command("pods shop")
 	term.WaitFor("frontend-", "live")
 	term.Keys("C-d")

@@ -180,7 +180,7 @@ func (p *Resource) none(st feed.State) string {
 		p.Env.Cluster.EtcdForward() == nil:
 		return "no data yet: " + p.Env.Hub.Health().Summary() + "; press ctrl+o to read from etcd"
 	case st.Phase == feed.Connecting && p.Env.Hub.Health().Failure != "":
-		return "no data yet: " + p.Env.Hub.Health().Summary()
+		return "no data yet: " + p.Env.Hub.Health().Summary() + "; " + p.Env.Hub.Health().Failure.NextStep()
 	case st.Phase == feed.Connecting:
 		return "waiting for the first rows…"
 	case p.whyPartlyCollected() != nil:

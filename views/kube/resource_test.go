@@ -183,7 +183,7 @@ func TestKeysWithoutARow(t *testing.T) {
 // Another namespace is only suggested for namespaced resources.
 func TestDeniedListSaysWhatHelps(t *testing.T) {
 	for view, want := range map[string]string{
-		"nodes": "forbidden: cannot list nodes",
+		"nodes": "forbidden: cannot list nodes; ask for the permission; fathom doctor lists yours",
 		"pods":  "forbidden: cannot list pods in namespace shop; try another: :pods NAMESPACE",
 	} {
 		i := slices.IndexFunc(Typed(), func(k Kind) bool { return k.GVR.Resource == view })

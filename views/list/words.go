@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"fathom/cluster"
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/internal/safe"
@@ -72,7 +73,7 @@ func (p *Pane) denied(st feed.State, with string) string {
 	what := st.Verb + " " + st.Resource
 	switch {
 	case !slices.ContainsFunc(p.decl.Columns, func(c Column) bool { return c.Key == "namespace" }):
-		return what
+		return what + "; " + cluster.Forbidden.NextStep()
 	case p.Opened.Namespace == pane.AllNamespaces:
 		return what + " in all namespaces; specify a namespace: " + with
 	}
