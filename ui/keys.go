@@ -56,6 +56,8 @@ func (m *Model) dispatchKey(k tea.KeyPressMsg) tea.Cmd {
 			return m.quit()
 		}
 		return nil
+	case m.overlay != nil && m.logsIn(name): // the dialog keeps what was typed
+		return m.refreshOrLogIn()
 	case m.overlay != nil:
 		return m.overlay.key(m, k)
 	case m.prompt != nil:

@@ -1,6 +1,8 @@
 package ui
 
 import (
+	"unicode/utf8"
+
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/internal/safe"
@@ -28,6 +30,14 @@ func (m *Model) refreshOrLogIn() tea.Cmd {
 	return m.refresh()
 }
 
+// logsIn reports whether the header offers a key for a login.
+func (m *Model) logsIn(key string) bool {
+	b, _ := m.o.Keys.Lookup([]keymap.Scope{keymap.Global}, key)
+	isText := utf8.RuneCountInString(key) == 1
+
+	return b.Intent == refreshIntent && !isText && m.source().Identity().NeedsLogin
+}
+
 // loggedIn does not refresh the source, which would run a plugin again that the user has just cancelled.
 func (m *Model) loggedIn(msg pane.LoggedInMsg) tea.Cmd {
 	m.loggingIn = false
@@ -36,7 +46,7 @@ func (m *Model) loggedIn(msg pane.LoggedInMsg) tea.Cmd {
 		return nil
 	}
 
-	m.Say(pane.ToastMsg{Text: safe.Lit("logged in")})
+	m.Say(pane.ToastMsg{Text: safe.Lit("reconnecting with the new credentials")}) // the server may still reject them
 	return m.refreshPane()
 }
 

@@ -56,6 +56,9 @@ func logInForCommand(ctx context.Context, clusters ...*cluster.Cluster) error {
 	}
 
 	if err := cmp.Or(failures...); err != nil {
+		if hasPipedInput := xterm.IsTerminal(os.Stderr.Fd()) && !xterm.IsTerminal(os.Stdin.Fd()); hasPipedInput {
+			return errors.New(cluster.Explain(err) + "; standard input is not a terminal, so log in first")
+		}
 		return errors.New(cluster.Explain(err))
 	}
 	return nil
