@@ -25,3 +25,19 @@ func TestUnreadableNamespacesHaveNoKey(t *testing.T) {
 		t.Errorf("the next start has %q", got)
 	}
 }
+
+func TestOpeningAForbiddenNamespaceMovesNoKey(t *testing.T) {
+	m := Open(file(t), prod, false)
+	m.SetReadable("default", false)
+	m.Favour("shop")
+
+	for _, name := range []string{"kube-system", "typo"} {
+		m.Favour(name)
+		m.SetReadable(name, false)
+	}
+	m.Favour("data")
+
+	if got := m.Favourites(); !slices.Equal(got, []string{"shop", "data"}) {
+		t.Errorf("the keys are %q", got)
+	}
+}

@@ -148,11 +148,14 @@ func (m *Memory) Favour(namespace string) {
 	if namespace == "" {
 		return
 	}
-	at := time.Now()
+	at, hidden := time.Now(), m.hiddenNow()
+	isFree := func(f favourite) bool {
+		return f.Namespace == "" || slices.Contains(hidden, f.Namespace) && !isInitial(f.Namespace)
+	}
 	m.change(func(s *Setup) {
 		i := s.favourite(namespace)
 		if i < 0 {
-			i = s.favourite("")
+			i = slices.IndexFunc(s.Favourites, isFree)
 		}
 		if i < 0 && len(s.Favourites) < maxFavourites {
 			i, s.Favourites = len(s.Favourites), append(s.Favourites, favourite{})
@@ -189,7 +192,7 @@ func (m *Memory) Favourites() []string {
 	m.mu.Unlock()
 	for _, f := range m.setup().Favourites {
 		if slices.Contains(hidden, f.Namespace) {
-			if f.Used.IsZero() { // one of the initial two, whose key the user has never had
+			if isInitial(f.Namespace) { // the user has never had its key
 				continue
 			}
 			f.Namespace = ""
@@ -215,6 +218,20 @@ func (m *Memory) SetReadable(namespace string, readable bool) {
 		m.hidden = append(m.hidden, namespace)
 	}
 }
+
+func (m *Memory) hiddenNow() []string {
+	if m == nil {
+		return nil
+	}
+
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	return slices.Clone(m.hidden)
+}
+
+// isInitial reports whether a namespace is one of the two with which the favourites begin.
+func isInitial(namespace string) bool { return namespace == "default" || namespace == "kube-system" }
 
 // Chosen returns the favourites without the initial ones that the user has never chosen.
 func (m *Memory) Chosen() []string {
