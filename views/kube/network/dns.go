@@ -43,7 +43,7 @@ func newDNS(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		}})
 	}
 	styles := map[network.Code]theme.Style{network.Found: theme.Good, network.NXDomain: theme.Dim, network.NoData: theme.Dim, network.ServFail: theme.Bad, network.Refused: theme.Bad}
-	return kube.NewAnswered(env, r, network.Name(name, from, namespaceOf(r)), list.Spec{One: "query", Scope: name, Columns: []list.Column{
+	return kube.NewAnswered(env, r, network.Name(name, from, namespaceOf(env, r)), list.Spec{One: "query", Scope: name, Columns: []list.Column{
 		list.Word("ASKS FOR", "name", func(r R) string { return r.Name }).Styled(theme.Strong).WithWidth(36).WithMax(72).WithPriority(0),
 		list.Styled("ANSWER", "answer", func(r R) (string, theme.Style) { return string(r.Code), styles[r.Code] }).WithWidth(10).WithPriority(0),
 		list.Word("RECORDS", "records", func(r R) string { return strings.Join(r.Records, " ") }).WithWidth(15).WithMax(48).WithPriority(2),

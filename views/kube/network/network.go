@@ -83,7 +83,9 @@ func words(most int, usage string) func(*views.Env, *pane.Ref, string) error {
 }
 
 // namespaceOf returns the one in which names are looked for first.
-func namespaceOf(r pane.Ref) string { return cmp.Or(watchers.OneOf(r.Namespace), "default") }
+func namespaceOf(env *views.Env, r pane.Ref) string {
+	return cmp.Or(watchers.OneOf(r.Namespace), watchers.OneOf(env.Cluster.Identity().Namespace), "default")
+}
 
 // ask opens a view with some words, as if they had been typed.
 func ask(view, namespace string, words ...string) tea.Cmd {

@@ -111,7 +111,7 @@ func newPath(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		return vertical + " " + h.Stage, theme.Strong
 	}).WithWidth(16).WithMax(16).WithPriority(0).JSON(func(r feed.Row) any { return r.(H).Stage })
 	stage.Printed = func(r feed.Row) string { return r.(H).Stage }
-	q := network.Path(from, target, namespaceOf(r), &network.Certificates{Secrets: !env.Cluster.ReadOnly()})
+	q := network.Path(from, target, namespaceOf(env, r), &network.Certificates{Secrets: !env.Cluster.ReadOnly()})
 	return newHopList(env, r, q, list.Spec{
 		One: "hop", Scope: strings.TrimPrefix(fmt.Sprintf("%s to %s", from, to), network.Outside+" to "), First: func(r feed.Row) bool { return r.(H).Decides },
 		Columns: []list.Column{
@@ -136,7 +136,7 @@ func newWays(env *views.Env, r pane.Ref, from, to string) (pane.Pane, error) {
 		}
 		return text
 	}
-	return newHopList(env, r, network.Ways(from, to, namespaceOf(r)), list.Spec{
+	return newHopList(env, r, network.Ways(from, to, namespaceOf(env, r)), list.Spec{
 		One: "path", Scope: scope, Enter: func(row feed.Row) tea.Cmd { return ask("path", r.Namespace, row.(W).From, row.(W).To) },
 		Columns: []list.Column{
 			client, target, stateColumn(env, func(w W) network.State { return w.Worst.State }),

@@ -39,7 +39,7 @@ func newReach(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if !strings.Contains(r.Object.Name, "/") {
 		return newMatrix(env, r)
 	}
-	return kube.NewAnswered(env, r, network.Reach(r.Object.Name, namespaceOf(r)), list.Spec{
+	return kube.NewAnswered(env, r, network.Reach(r.Object.Name, namespaceOf(env, r)), list.Spec{
 		One: "peer", Scope: r.Object.Name,
 		Enter: func(row feed.Row) tea.Cmd {
 			if p := row.(P); p.From != "" {
@@ -66,7 +66,7 @@ func newMatrix(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type C = *network.Client
 	namespace := r.Object.Name
 	if namespace == "" {
-		namespace = namespaceOf(r)
+		namespace = namespaceOf(env, r)
 	}
 	from := list.Word("FROM", "from", func(c C) string { return c.Who }).Styled(theme.Strong).WithWidth(12).WithMax(32).WithPriority(0)
 	return kube.NewAnswered(env, r, network.Matrix(namespace), list.Spec{
