@@ -152,12 +152,27 @@ func byPods(j *rules.Index, w *kinds.WorkloadRow, pods []*kinds.PodRow, now time
 	if len(groups) > 1 {
 		why = why.ApartFromNode()
 	}
+	if nodes := silentNodes(g.pods); len(nodes) > 1 && g.pods[0].Message == kinds.NotConfirmed {
+		why.Why = "Nodes " + figure.Some(nodes, 3) + " may be down: their kubelets are no longer reporting the pods' readiness."
+	}
 	if w.AtStrength() && why.Cause == rules.NodeLost && g.pods[0].Class == kinds.PodTerminating {
 		why.Why = "Node " + g.pods[0].Node + " is down, and an old pod is stuck on it. All current pods are ready."
 	} else if all := countPods(w, g.pods); all > 1 {
 		why = why.Of(fmt.Sprintf("%d of %s", len(g.pods), figure.Plural(all, "pod")))
 	}
 	return &why, g.pods[0]
+}
+
+// silentNodes returns the nodes of the pods that the control plane has marked as not ready.
+func silentNodes(pods []*kinds.PodRow) (nodes []string) {
+	for _, p := range pods {
+		if p.Message == kinds.NotConfirmed {
+			nodes = append(nodes, p.Node)
+		}
+	}
+	slices.Sort(nodes)
+
+	return slices.Compact(nodes)
 }
 
 // countPods returns how many pods a workload has. Its status leaves out those that have ended or are being deleted.
