@@ -5,6 +5,7 @@ package testapi
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -64,6 +65,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request) {
 	s.mu.Unlock()
 	switch {
 	case hung:
+		_, _ = io.Copy(io.Discard, r.Body) // net/http notices a closed connection only after the body
 		<-r.Context().Done()
 	case r.Method != http.MethodGet || !ok:
 		Fail(w, http.StatusNotFound, "NotFound", "the server could not find the requested resource")
