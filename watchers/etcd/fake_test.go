@@ -25,7 +25,9 @@ import (
 
 func TestMain(m *testing.M) {
 	log.SetOutput(io.Discard) // net/http says there that the fakes speak only gRPC
-	goleak.VerifyTestMain(m)
+
+	// After an error in closing, spdystream offers that error for a second, and has no way to wait for it.
+	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("github.com/moby/spdystream.(*Connection).shutdown"))
 }
 
 // fakeCluster is a cluster of gRPC servers on loopback that answer the watcher's requests, and can hang and fail.
