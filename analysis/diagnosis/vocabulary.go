@@ -48,9 +48,6 @@ func Judged(of kinds.Resource) bool { return engine.Judged(of) }
 // PodHealth returns the verdict on a pod without its cause. That follows from the row alone, so it is not stored.
 func PodHealth(p *kinds.PodRow, now time.Time) finding.Verdict { return podrules.PodHealth(p, now) }
 
-// OfPod is [PodHealth] with the reason that the row alone gives. Events, nodes and PVCs may tell more.
-func OfPod(p *kinds.PodRow, now time.Time) finding.Verdict { return podrules.OfPod(p, now) }
-
 // OfNode returns the verdict on a node, which follows from its row alone.
 func OfNode(n *kinds.NodeRow, now time.Time) finding.Verdict { return podrules.OfNode(n, now) }
 

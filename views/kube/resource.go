@@ -103,9 +103,10 @@ func (k *Kind) columns(now func() time.Time) []list.Column {
 		cols = append(cols, VerdictField(func(r feed.Row) finding.Verdict { return verdictOf(r, now()) }))
 	}
 
+	// A pod's reason takes its events, which its list does not read.
 	hasReason := slices.ContainsFunc(cols, func(c list.Column) bool { return c.Key == "problem" })
-	if diagnosis.Judged(k.Resource) && !hasReason {
-		cols = append(cols, list.Data("problem", func(r feed.Row) any { return reasonOf(r, now()) }))
+	if diagnosis.Judged(k.Resource) && !hasReason && k.GVR != kinds.Pods() {
+		cols = append(cols, list.Data("problem", func(r feed.Row) any { return verdictOf(r, now()).Why }))
 	}
 
 	age := ageBeside(k.Columns)

@@ -29,14 +29,6 @@ func verdictOf(r feed.Row, now time.Time) finding.Verdict {
 	return kinds.VerdictOf(r)
 }
 
-// reasonOf is too slow for each frame, since it explains a pod.
-func reasonOf(r feed.Row, now time.Time) string {
-	if pod, ok := r.(*kinds.PodRow); ok {
-		return diagnosis.OfPod(pod, now).Why
-	}
-	return verdictOf(r, now).Why
-}
-
 // PodStyle is the colour of a pod's status.
 func PodStyle(p *kinds.PodRow, now time.Time) theme.Style {
 	v := diagnosis.PodHealth(p, now)

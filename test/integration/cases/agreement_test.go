@@ -188,7 +188,7 @@ func (a *agreement) checkPreview(o *judgedObject, want finding.Verdict, view str
 	}
 }
 
-// verdictByRow is for the views that may not read what explains a fault: the events of all pods, or all kinds in a namespace.
+// verdictByRow is for the views that may not read what explains a fault: all kinds in a namespace.
 // Their verdict is the same nevertheless, and their reason is the one that the diagnosis gives for so small a demand.
 func (a *agreement) verdictByRow(o *judgedObject) finding.Verdict {
 	verdict := o.verdict
@@ -206,11 +206,15 @@ func (a *agreement) checkList(of kinds.Resource, objects []*judgedObject) {
 
 	for o, row := range a.rowsOf(command, objects) {
 		want := o.verdict
-		if of.GVR == kinds.Pods() || of.GVR == kinds.Namespaces() {
+		if of.GVR == kinds.Namespaces() {
 			want = a.verdictByRow(o)
 		}
 
-		if !row.says(want) {
+		agrees := row.says(want)
+		if of.GVR == kinds.Pods() { // without events and nodes, its reason could be another one, so it must give none
+			agrees = row.Verdict == want.Health.String() && row.reason() == ""
+		}
+		if !agrees {
 			a.disagree(command, o.objectID, row, want)
 		}
 	}

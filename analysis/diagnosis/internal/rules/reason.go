@@ -27,7 +27,6 @@ type Reason struct {
 	share       string   // who has it: "2 of 3 pods"
 	ProbeOutput string   // of a command
 	Silent      string   // who does not say why. An event may, see addEvent.
-	Unrefuted   string   // the part of Why that only holds if the events were read, and say nothing
 	Node        string   // the node that is lost, if that is the cause
 	NoVolume    string   // for a volume claim, and for who needs it: how Why goes on after "… is not bound"
 	Protected   bool     // see [Fault]

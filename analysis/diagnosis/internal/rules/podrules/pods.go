@@ -64,19 +64,6 @@ func PodHealth(p *kinds.PodRow, now time.Time) finding.Verdict {
 	return finding.Faulty(finding.Finding{Severity: finding.Critical})
 }
 
-// OfPod returns the verdict on a pod with the reason that its row alone gives.
-func OfPod(p *kinds.PodRow, now time.Time) finding.Verdict {
-	verdict := PodHealth(p, now)
-	if !verdict.Health.IsFault() {
-		return verdict
-	}
-
-	empty := rules.NewIndex(nil)
-	empty.IgnoresEvents = true
-
-	return PodReason(empty, p, now).Verdict(verdict.Severity)
-}
-
 // replaced reports whether a pod has failed, and its controller makes another instead, as if it had been deleted.
 func replaced(p *kinds.PodRow) bool {
 	of := p.BelongsTo()
@@ -100,9 +87,6 @@ func PodReason(j *rules.Index, p *kinds.PodRow, now time.Time) *rules.Reason {
 	f := explainPod(j, p, events, now)
 	if hasNoAnswer := f.Cause == "not ready" || f.Cause == rules.StuckDeletion; hasNoAnswer && warning != nil {
 		f.Silent = "Event " + warning.Reason
-	}
-	if j.IgnoresEvents {
-		f.Why = strings.Replace(f.Why, f.Unrefuted, "", 1)
 	}
 	f.AddEvent(warning, j.EventCoverage(p.Namespace))
 

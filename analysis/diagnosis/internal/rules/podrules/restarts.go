@@ -109,8 +109,7 @@ func whoEnded(p *kinds.PodRow, events podEvents) *rules.Reason {
 	why := exited(subject+" keeps exiting", last)
 	switch {
 	case last.mayFollowSignal() && c.LivenessProbe != nil && couldHaveKilled(c.LivenessProbe, p.Ran):
-		why.Unrefuted = ", but no event confirms that"
-		why.Why += " Its liveness probe may be the cause" + why.Unrefuted + "."
+		why.Why += " Its liveness probe may be the cause, but no event confirms that."
 	case last.code == "0":
 		why.Short = "exit 0: the command does not keep running"
 		why.Why += " With restartPolicy Always, the command must be a long-running process."

@@ -99,9 +99,8 @@ func starting(p *kinds.PodRow, events podEvents, now time.Time) *rules.Reason {
 		return &rules.Reason{Cause: rules.DoesNotStart, Short: p.Status + ": " + p.Message, Why: "The containers have not started: " + rules.WithPeriod(p.Message)}
 	}
 
-	const guess = ", perhaps because an image is still being pulled"
 	return &rules.Reason{Cause: rules.DoesNotStart, Short: "containers not started",
-		Why: "The containers have not started" + guess + ".", Unrefuted: guess, Silent: "Node " + p.Node}
+		Why: "The containers have not started, perhaps because an image is still being pulled.", Silent: "Node " + p.Node}
 }
 
 // mountFailure prefers an event with a cause to the timeout that the kubelet reports every two minutes.
