@@ -20,6 +20,9 @@ const (
 	// thriftEvery is how often to check whether the heap has grown while few rows change. While many rows change, it is
 	// six times as long.
 	thriftEvery = 5 * time.Second
+	// thriftAgain is when memory is returned once more after sources were stopped. What was derived from their rows goes
+	// later, and is too little to count as growth.
+	thriftAgain = 25 * time.Second
 	// thriftCalm is how long it must have been quiet after many changes, and thriftFew how many changes between two
 	// checks still count as quiet.
 	thriftCalm = 5 * time.Second
@@ -47,6 +50,7 @@ type Keeper struct {
 	since   int64      // news, when memory was given back
 	busy    time.Time  // when much was changing
 	last    time.Time  // when memory was given back
+	again   time.Time  // see thriftAgain; zero if nothing is due
 	looked  time.Time  // when the heap was looked at
 	held    uint64     // the heap after the last time
 
@@ -160,7 +164,11 @@ func (t *Keeper) Tidy() {
 	switch {
 	case time.Since(t.last) < thriftPause:
 		return
-	case gone || calmed || t.came.Load() >= thriftRows:
+	case gone:
+		t.again = time.Now().Add(thriftAgain)
+	case !t.again.IsZero() && !time.Now().Before(t.again):
+		t.again = time.Time{}
+	case calmed || t.came.Load() >= thriftRows:
 	case !t.grown():
 		return
 	}

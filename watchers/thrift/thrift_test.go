@@ -87,6 +87,23 @@ func TestThrift(t *testing.T) {
 	}
 }
 
+func TestMemoryIsReturnedOnceMoreAfterSourcesStop(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		returns := 0
+		k := Keeper{free: func() { returns++ }, heap: func() uint64 { return 0 }}
+		k.Dropped(thriftRows)
+
+		for range 600 {
+			k.Tidy()
+			<-time.After(time.Second)
+		}
+
+		if returns != 2 {
+			t.Errorf("memory was returned %d times in ten minutes, want 2", returns)
+		}
+	})
+}
+
 func TestLargeHeapsGetLessRoomWhileListing(t *testing.T) {
 	for mb, want := range map[uint64]int{0: 200, 32: 200, 50: 128, 64: 100, 500: 100} {
 		if got := whileListing(mb << 20); got != want {
