@@ -191,3 +191,12 @@ func ExitOf(t *corev1.ContainerStateTerminated) string {
 	}
 	return fmt.Sprintf("exit code %d (%s)", t.ExitCode, t.Reason)
 }
+
+func (p *Projector) debugContainers(ephemeral []corev1.EphemeralContainer) Names {
+	var named []corev1.Container
+	for i := range ephemeral {
+		named = append(named, corev1.Container{Name: ephemeral[i].Name})
+	}
+
+	return p.containers(named)
+}

@@ -18,7 +18,8 @@ var podKind = declare(Kind{
 	Resource: Resource{GVR: corev1.SchemeGroupVersion.WithResource("pods"), Kind: "Pod", Namespaced: true},
 	Cut: encoded.Cut{
 		// The numbers are fields of the spec and the status.
-		2: encoded.Drop(7, 14, 15, 18, 22, 23, 26, 33, 34, 39).Into(1, cutVolume).Into(2, cutContainer).Into(20, cutContainer),
+		2: encoded.Drop(7, 14, 15, 18, 22, 23, 26, 33, 39).Into(1, cutVolume).Into(2, cutContainer).Into(20, cutContainer).
+			Into(34, encoded.Drop(2).Into(1, cutContainer)),
 		3: encoded.Drop(5, 12, 13, 15, 16, 18, 19, 20, 21, 22).Into(2, encoded.Drop(3)).Into(8, cutContainerStatus).Into(10, cutContainerStatus),
 	},
 }, (*Projector).Pod)
@@ -135,19 +136,20 @@ func (r *PodRow) ClassAt(now time.Time) PodClass {
 
 // PodTemplate is what the pods of a workload have in common. Their rows share one.
 type PodTemplate struct {
-	Owner          ObjectName // the controller: a ReplicaSet, StatefulSet, Job, ...
-	Workload       ObjectName // the Deployment, if Owner is one of its ReplicaSets; otherwise Owner
-	QoS            string
-	PriorityClass  string
-	ServiceAccount string
-	Requests       Amount // effective requests, as the scheduler counts them (component-helpers/resource.PodRequests)
-	Limits         Amount // zero if there is no limit
-	LimitSum       Amount // the limits that are set, as kubectl describe node counts them
-	Claims         Names  // the PVCs that it names
-	InitContainers Names
-	Containers     Names
-	Images         Names // of Containers
-	Ports          Names // that its containers declare, as name:number
+	Owner           ObjectName // the controller: a ReplicaSet, StatefulSet, Job, ...
+	Workload        ObjectName // the Deployment, if Owner is one of its ReplicaSets; otherwise Owner
+	QoS             string
+	PriorityClass   string
+	ServiceAccount  string
+	Requests        Amount // effective requests, as the scheduler counts them (component-helpers/resource.PodRequests)
+	Limits          Amount // zero if there is no limit
+	LimitSum        Amount // the limits that are set, as kubectl describe node counts them
+	Claims          Names  // the PVCs that it names
+	InitContainers  Names
+	Containers      Names
+	DebugContainers Names
+	Images          Names // of Containers
+	Ports           Names // that its containers declare, as name:number
 }
 
 // UnknownQoS marks a pod that only the container runtime has described. Its requests and limits are unknown, not zero.
@@ -198,15 +200,16 @@ const nodeLost = "NodeLost"
 
 func (p *Projector) Pod(o *corev1.Pod) *PodRow {
 	tpl := PodTemplate{
-		Owner:          p.controller(&o.ObjectMeta),
-		QoS:            p.share(string(o.Status.QOSClass)),
-		PriorityClass:  p.share(o.Spec.PriorityClassName),
-		ServiceAccount: p.share(o.Spec.ServiceAccountName),
-		InitContainers: p.containers(o.Spec.InitContainers),
-		Containers:     p.containers(o.Spec.Containers),
-		Images:         p.images(o.Spec.Containers),
-		Ports:          p.ports(&o.Spec),
-		Claims:         p.claims(&o.Spec),
+		Owner:           p.controller(&o.ObjectMeta),
+		QoS:             p.share(string(o.Status.QOSClass)),
+		PriorityClass:   p.share(o.Spec.PriorityClassName),
+		ServiceAccount:  p.share(o.Spec.ServiceAccountName),
+		InitContainers:  p.containers(o.Spec.InitContainers),
+		Containers:      p.containers(o.Spec.Containers),
+		DebugContainers: p.debugContainers(o.Spec.EphemeralContainers),
+		Images:          p.images(o.Spec.Containers),
+		Ports:           p.ports(&o.Spec),
+		Claims:          p.claims(&o.Spec),
 	}
 	tpl.Requests, tpl.Limits, tpl.LimitSum = podAmounts(o)
 	tpl.Workload = tpl.Owner
