@@ -42,6 +42,7 @@ type savedLog struct {
 	body    io.ReadCloser
 	reader  *lineReader
 	secrets mask.Stream
+	sequence
 }
 
 // open skips all but the last tail lines, if that is positive, and those before since. After success, close l.body.
@@ -120,9 +121,7 @@ func (l *savedLog) advance() error {
 
 	l.line.Time = at
 	l.line.Cut = cut
-	if at.After(l.line.order) {
-		l.line.order = at
-	}
+	l.stamp(&l.line)
 
 	return nil
 }

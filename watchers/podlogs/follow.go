@@ -293,6 +293,12 @@ func (f *follower) request() *corev1.PodLogOptions {
 		return o
 	case f.pos.whole: // in a new run, everything is new
 		return o
+	case opt.OnlyNew && f.lost.IsZero():
+		o.TailLines = new(int64(0))
+		return o
+	case opt.OnlyNew:
+		o.SinceSeconds = new(int64(time.Since(f.lost)/time.Second) + 1)
+		return o
 	case opt.Since > 0:
 		o.SinceSeconds = new(max(int64(opt.Since/time.Second), 1))
 	}

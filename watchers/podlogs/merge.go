@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"fathom/internal/logline"
 	"fathom/watchers/feed"
 )
 
@@ -15,7 +16,7 @@ type logPart struct {
 	ended bool
 
 	q          *lineQueue
-	last       time.Time    // time of the newest line; used only by the follower
+	sequence                // used only by the follower
 	until      atomic.Int64 // until then, a line older than those of other containers may still arrive; nanoseconds since 1970
 	unfinished atomic.Int64 // see lineReader
 	heard      atomic.Int64 // when the stream was opened or last sent something; nanoseconds since 1970
@@ -24,13 +25,20 @@ type logPart struct {
 // hold makes the lines of other containers wait up to d for lines of this one.
 func (p *logPart) hold(d time.Duration) { p.until.Store(time.Now().Add(d).UnixNano()) }
 
-// stamp sets the line's position among the lines of other containers. Notes and lines without a time go behind the line
-// before them.
-func (p *logPart) stamp(l *Line) {
-	if !l.Note && l.Time.After(p.last) {
-		p.last = l.Time
+// sequence places the lines of one log: in their records, and among the lines of other containers.
+type sequence struct {
+	records logline.Grouper
+	last    time.Time // of the newest record
+}
+
+// stamp puts continuations, notes and lines without a time behind the line before them, so that merging keeps a record together.
+func (s *sequence) stamp(l *Line) {
+	if l.Note {
+		s.records = logline.Grouper{}
+	} else if l.Continues = s.records.Continues(l.Time, l.Text); !l.Continues && l.Time.After(s.last) {
+		s.last = l.Time
 	}
-	l.order = p.last
+	l.order = s.last
 }
 
 func (p *logPart) put(ctx context.Context, lines ...Line) bool {

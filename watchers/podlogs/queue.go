@@ -22,6 +22,7 @@ const unattended = time.Second
 // lineQueue is a bounded queue of log lines.
 type lineQueue struct {
 	maxLines, maxBytes int
+	lossless           bool // it never counts as unattended
 
 	mu      sync.Mutex
 	lines   []Line // starting at head
@@ -48,7 +49,7 @@ func (q *lineQueue) put(l Line) {
 }
 
 func (q *lineQueue) add(l Line) {
-	for q.full() {
+	for q.full() && !q.lossless {
 		q.bytes -= len(q.lines[q.head].Text)
 		q.lines[q.head] = Line{}
 		q.head++
@@ -68,6 +69,9 @@ func (q *lineQueue) putWait(ctx context.Context, lines ...Line) bool {
 	for {
 		q.mu.Lock()
 		wait := unattended - time.Since(q.drained)
+		if q.lossless {
+			wait = unattended
+		}
 		for len(lines) > 0 && (!q.full() || wait <= 0) {
 			q.add(lines[0])
 			lines = lines[1:]

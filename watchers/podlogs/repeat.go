@@ -12,8 +12,8 @@ import (
 const repeatEvery = 700 * time.Millisecond
 
 // noteForRepeat keeps a line of a ready pod. The log of any other has ended, and its end is what matters.
-func (r *Replay) noteForRepeat(line Line, containers []savedContainer) {
-	wroteIt := func(c savedContainer) bool { return c.ready && c.namespace == line.Namespace && c.pod == line.Pod }
+func (r *Replay) noteForRepeat(line Line, containers []listedContainer) {
+	wroteIt := func(c listedContainer) bool { return c.ready && c.namespace == line.Namespace && c.pod == line.Pod }
 
 	if r.opt.Repeat && !r.opt.Previous && slices.ContainsFunc(containers, wroteIt) {
 		r.repeated = append(r.repeated, line)

@@ -10,15 +10,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/runtime"
-
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
-	"fathom/watchers/kinds"
 )
 
 const (
@@ -50,12 +46,6 @@ type ReplaySummary struct {
 	Repeats    bool
 }
 
-// savedContainer is a container that may have a log.
-type savedContainer struct {
-	namespace, pod, name   string
-	restarted, only, ready bool
-}
-
 // OpenReplay starts reading the saved logs of a pod or, if that is empty, of a set of pods. It does not block.
 // Since counts back from the time of the saved state. [ArchiveOf] the hub must not be nil.
 func OpenReplay(h *watchers.Hub, pod string, opt SetOptions) *Replay {
@@ -77,17 +67,14 @@ func OpenReplay(h *watchers.Hub, pod string, opt SetOptions) *Replay {
 	return r
 }
 
-func (r *Replay) run(ctx context.Context, pod string, found *ReplaySummary) (err error) {
-	var containers []savedContainer
-	if pod != "" {
-		found.Pods = 1
-		containers, err = r.containersOfPod(ctx, pod)
-	} else {
-		containers, err = r.containersOfSet(ctx, found)
-	}
+func (r *Replay) run(ctx context.Context, pod string, found *ReplaySummary) error {
+	list, err := listContainers(ctx, r.hub, pod, r.opt)
 	if err != nil {
 		return err
 	}
+
+	containers := list.containers
+	found.Pods, found.State = list.pods, list.state
 
 	seen := map[string]bool{}
 	for _, c := range containers {
@@ -108,69 +95,14 @@ func (r *Replay) run(ctx context.Context, pod string, found *ReplaySummary) (err
 	return r.mergeLogs(ctx, logs, containers)
 }
 
-func (r *Replay) containersOfPod(ctx context.Context, name string) ([]savedContainer, error) {
-	object, err := r.hub.Object(ctx, kinds.Pods(), r.opt.Namespace, name)
-	if err != nil {
-		return nil, fmt.Errorf("pod %s: %w", name, err)
-	}
-
-	var pod corev1.Pod
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, &pod); err != nil {
-		return nil, fmt.Errorf("pod %s: %w", name, err)
-	}
-
-	var all []savedContainer
-	names := containerNames(&pod)
-	ready := !slices.ContainsFunc(pod.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool { return !s.Ready })
-	for _, container := range names {
-		status := containerIn(&pod, container)
-		restarted := status.restarts > 0 || status.last != nil
-		all = append(all, savedContainer{pod.Namespace, name, container, restarted, len(names) == 1, ready})
-	}
-
-	return all, nil
-}
-
-func (r *Replay) containersOfSet(ctx context.Context, found *ReplaySummary) ([]savedContainer, error) {
-	pods := r.opt.openPods(r.hub)
-	defer pods.Close()
-
-	list := pods.Snapshot()
-	for ; list.State.Loading() || list.State.Doing == watchers.Checking; list = pods.Snapshot() {
-		if !run.Sleep(ctx, feed.MinPublish/5, nil) {
-			return nil, ctx.Err()
-		}
-	}
-	if list.State.Phase != feed.Live {
-		return nil, coverage.AsNotCollected(errors.New("pods: " + list.State.Why))
-	}
-
-	found.State = found.State.With(list.State.Gap("pods"))
-	found.Pods = list.Len()
-
-	var all []savedContainer
-	for _, row := range list.All() {
-		pod := row.(*kinds.PodRow)
-		names := podContainers(pod)
-		for _, container := range names {
-			all = append(all, savedContainer{pod.Namespace, pod.Name, container, pod.Restarts > 0, len(names) == 1, pod.Class == kinds.PodRunning})
-		}
-	}
-
-	return all, nil
-}
-
 // openLogs also returns the logs that are open if it fails.
-func (r *Replay) openLogs(ctx context.Context, containers []savedContainer, found *ReplaySummary) ([]*savedLog, error) {
+func (r *Replay) openLogs(ctx context.Context, containers []listedContainer, found *ReplaySummary) ([]*savedLog, error) {
 	var since time.Time
 	if r.opt.Since > 0 {
 		since = r.hub.Now().Add(-r.opt.Since)
 	}
 
-	tail := r.opt.Tail
-	if tail > 0 && found.Pods > 1 {
-		tail = max(tail/int64(found.Pods), minSharedTail)
-	}
+	tail := sharedTail(r.opt.Tail, found.Pods)
 
 	var logs []*savedLog
 	var missing, lacks []string
@@ -216,8 +148,16 @@ func (r *Replay) openLogs(ctx context.Context, containers []savedContainer, foun
 	return logs, nil
 }
 
+func sharedTail(tail int64, pods int) int64 {
+	if tail > 0 && pods > 1 {
+		return max(tail/int64(pods), minSharedTail)
+	}
+
+	return tail
+}
+
 // mergeLogs queues the lines of all logs, the oldest first.
-func (r *Replay) mergeLogs(ctx context.Context, logs []*savedLog, containers []savedContainer) error {
+func (r *Replay) mergeLogs(ctx context.Context, logs []*savedLog, containers []listedContainer) error {
 	var waiting []*savedLog // by their current lines, the oldest last
 
 	advance := func(log *savedLog) error {

@@ -35,6 +35,8 @@ type SetOptions struct {
 	Previous  bool                // read the previous runs of containers that were restarted
 	Since     time.Duration       // as in Options
 	Tail      int64               // as in Options, but the lines are shared by the pods that are there at first
+	OnlyNew   bool                // as in Options, for the pods that are there at first
+	Lossless  bool                // as in Options; the tail is then each container's
 	Repeat    bool                // a Replay does not end, but starts over; for the demo
 }
 
@@ -127,7 +129,8 @@ func (s *Set) update(snap *feed.Snapshot) (done []*Stream) {
 		case m.left.IsZero():
 			m.left = time.Now()
 		}
-		if m.Ended() && m.drained() || !m.left.IsZero() && time.Since(m.left) > leaving {
+		hasLeft := !m.left.IsZero() && time.Since(m.left) > leaving
+		if (m.Ended() || hasLeft) && m.drained() || hasLeft && !s.opt.Lossless {
 			s.dropped += m.Dropped()
 			if s.read[name] = m.uid; m.latest.Load() != nil {
 				s.read[name] = m.latest.Load().(string)
@@ -169,7 +172,7 @@ func (s *Set) add(room int) {
 	first, waited := !s.begun, s.waiting
 	s.begun, s.waiting = true, map[string]bool{}
 	tail := s.opt.Tail
-	if tail > 0 && first {
+	if tail > 0 && first && !s.opt.Lossless {
 		tail = max(tail/int64(max(1, min(len(next), maxSetStreams))), 20)
 	}
 	for _, pod := range next {
@@ -188,8 +191,10 @@ func (s *Set) add(room int) {
 		}
 		room -= len(containers)
 		o := Options{Namespace: pod.Namespace, Pod: pod.Name, Containers: containers, Previous: s.opt.Previous, Since: s.opt.Since, Tail: tail}
+		o.Lossless = s.opt.Lossless
 		switch {
 		case first:
+			o.OnlyNew = s.opt.OnlyNew
 		case waited[name]:
 			o.Tail, o.Since = -1, time.Second
 			s.note(pod, fmt.Sprintf("now following %s (previously skipped: stream limit reached)", pod.Name))
@@ -207,7 +212,7 @@ func (s *Set) note(pod *kinds.PodRow, text string) {
 
 // podContainers returns the names of a pod's containers, init containers first.
 func podContainers(p *kinds.PodRow) []string {
-	return append(p.InitContainers.Split(), p.Containers.Split()...)
+	return slices.Concat(p.InitContainers.Split(), p.Containers.Split(), p.DebugContainers.Split())
 }
 
 // hasLog reports whether a container of the pod has been started.
@@ -263,6 +268,25 @@ func (s *Set) Pods() (followed, waiting int) {
 	return len(s.pods), len(s.waiting)
 }
 
+// Gaps names each pod or container that is not being read, and says why.
+func (s *Set) Gaps() (gaps []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	for name, pod := range s.there {
+		switch member := s.pods[name]; {
+		case member != nil:
+			gaps = append(gaps, member.Gaps()...)
+		case s.waiting[name]:
+			gaps = append(gaps, fmt.Sprintf("%s: not followed: the limit is %d containers", pod.Name, maxSetStreams))
+		case !hasLog(pod):
+			gaps = append(gaps, pod.Name+": "+errNotStarted.Error())
+		}
+	}
+
+	return gaps
+}
+
 // Unfinished is like [Stream.Unfinished].
 func (s *Set) Unfinished() int64 { return unfinished(s.parts()) }
 
@@ -288,6 +312,9 @@ func (s *Set) State() feed.State {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if !s.begun { // there may be pods that it has not seen yet
+		return feed.State{Phase: feed.Connecting, Since: s.opened}
+	}
 	if len(s.pods) == 0 {
 		st := feed.State{Phase: feed.Live, Since: list.Since, Doing: "not started"}
 		switch {

@@ -36,6 +36,8 @@ type Options struct {
 	Previous       bool          // read the container's previous run; the stream ends after it
 	Since          time.Duration // how far back to begin; if 0, see Tail
 	Tail           int64         // lines per container to begin with; all if negative, and all within Since if 0
+	OnlyNew        bool          // begin at the end of the log, whatever Tail is
+	Lossless       bool          // wait for a slow reader instead of dropping lines
 	// Health returns whether the server responds, because a server that hangs does not end its log streams. If nil, the
 	// hub's heartbeat is used.
 	Health func() watchers.Health
@@ -52,6 +54,8 @@ type Line struct {
 	Cut  int  // bytes that were cut because the line was longer than MaxLine
 	Note bool // Text is not from the log but a message from fathom, such as a reconnect or the end of a container
 	Only bool // no other container of the pod is read
+
+	Continues bool // it belongs to the record of its container's line before it; see [logline.Grouper]
 
 	order time.Time // sort time among the lines of other containers
 }
@@ -201,6 +205,20 @@ func (s *Stream) State() feed.State {
 	return worst
 }
 
+// Gaps names each container that is not being read, and says why.
+func (s *Stream) Gaps() (gaps []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	for _, p := range s.parts {
+		if p.state.Phase != feed.Live && p.state.Why != "" {
+			gaps = append(gaps, s.opt.Pod+"/"+p.name+": "+p.state.Why)
+		}
+	}
+
+	return gaps
+}
+
 // notRunning is what a container does between two runs.
 const notRunning = "not running"
 
@@ -286,6 +304,7 @@ func (s *Stream) begin(names []string, n int) {
 	share := min(len(names), maxLogStreams)
 	for i := len(s.parts); i < n; i++ {
 		p := &logPart{name: names[i], q: newLineQueue(max(logLines/share, 2000), logBytes/share), state: feed.State{Phase: feed.Connecting, Since: time.Now()}}
+		p.q.lossless = s.opt.Lossless
 		p.hold(time.Second)
 		s.parts = append(s.parts, p)
 	}
