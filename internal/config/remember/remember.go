@@ -46,6 +46,8 @@ type Setup struct {
 	View       View        `json:"view"`               // the last visible view
 
 	Prometheus string `json:"prometheus,omitempty"` // the Service that the user has chosen
+
+	LogFields []logFields `json:"logFields,omitempty"`
 }
 
 // favourite is the namespace for one of the keys 1 to 9.
