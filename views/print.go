@@ -86,8 +86,8 @@ func Print(ctx context.Context, p pane.Pane, f Format, w io.Writer, columns ...s
 		if e, ok := p.(emptyPrinter); ready && ok && len(out.Rows) == 0 {
 			err = e.WhyEmpty(ctx)
 		}
-		if ready && err == nil && len(columns) > 0 {
-			err = out.only(columns)
+		if ready && err == nil {
+			err = out.Select(columns)
 		}
 		if err != nil {
 			return fmt.Errorf("printing %s: %w", p.Ref().View, err)
@@ -115,17 +115,18 @@ func incomplete(out Printed, f Format, w io.Writer, columns []string, why error)
 	if len(out.Rows) == 0 {
 		return why
 	}
-	if len(columns) > 0 {
-		if err := out.only(columns); err != nil {
-			return err
-		}
+	if err := out.Select(columns); err != nil {
+		return err
 	}
 	return cmp.Or(out.Write(f, w), why)
 }
 
-// only keeps the given columns, in their order. A column given by its title has the value in the table, and one given by its JSON name
+// Select keeps the given columns, if any, in their order. A column given by its title has the value in the table, and one given by its JSON name
 // the value in JSON.
-func (p *Printed) only(names []string) error {
+func (p *Printed) Select(names []string) error {
+	if len(names) == 0 {
+		return nil
+	}
 	if p.Text != "" {
 		return errors.New("this view is a text document and has no columns")
 	}
@@ -178,7 +179,7 @@ func (p *Printed) only(names []string) error {
 	return nil
 }
 
-// optionalPrinter is a pane that can only be printed with some sources. With these, ForPrint returns a Printer.
+// optionalPrinter is a pane that prints something else than it shows. ForPrint returns that Printer.
 type optionalPrinter interface{ ForPrint() pane.Pane }
 
 // allReader is a pane that reads one page at a time for the screen. For print, it reads everything.

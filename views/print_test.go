@@ -57,7 +57,7 @@ func TestPrintOnlySomeColumns(t *testing.T) {
 		for f, want := range map[Format]string{TableFormat: x.table, JSONFormat: x.json} {
 			p := pods()
 			var out bytes.Buffer
-			if err := errors.Join(p.only(strings.Split(x.columns, ",")), p.Write(f, &out)); err != nil {
+			if err := errors.Join(p.Select(strings.Split(x.columns, ",")), p.Write(f, &out)); err != nil {
 				t.Fatal(err)
 			}
 			got := out.String()
@@ -70,7 +70,7 @@ func TestPrintOnlySomeColumns(t *testing.T) {
 		}
 	}
 	p := pods()
-	if err := p.only([]string{"nope"}); err == nil || !strings.Contains(err.Error(), "no column nope. Columns: NAME, RESTARTS, FIRST KEY, SOURCE. In JSON: name, restarts, createdAt") {
+	if err := p.Select([]string{"nope"}); err == nil || !strings.Contains(err.Error(), "no column nope. Columns: NAME, RESTARTS, FIRST KEY, SOURCE. In JSON: name, restarts, createdAt") {
 		t.Errorf("%v", err)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	auditview "fathom/views/kube/audit"
+	"fathom/views/kube/logs"
 	"fathom/watchers/kinds"
 )
 
@@ -47,8 +48,14 @@ func (d *testDashboard) printCommand(line string, format views.Format) string {
 	defer cancel()
 
 	var out strings.Builder
-	err = views.Print(ctx, p, format, &out)
-	fmt.Fprintln(&out, views.Warnings(p), "error:", err)
+	var warnings []string
+	if logs.IsLog(p) {
+		err = logs.Print(ctx, p, logs.PrintOptions{Format: format, Warn: func(text string) { warnings = append(warnings, text) }}, &out)
+	} else {
+		err = views.Print(ctx, p, format, &out)
+		warnings = views.Warnings(p)
+	}
+	fmt.Fprintln(&out, warnings, "error:", err)
 
 	return strings.Join(strings.Fields(out.String()), " ")
 }

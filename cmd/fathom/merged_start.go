@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -285,15 +284,7 @@ func printMergedView(ctx context.Context, env *views.Env, what printing, namespa
 		return err
 	}
 
-	w := bufio.NewWriter(stdout)
-	if err := cmp.Or(views.Print(ctx, p, what.format, w, what.columns...), w.Flush()); err != nil {
-		return err
-	}
-
-	for _, warning := range views.Warnings(p) {
-		fmt.Fprintf(os.Stderr, "fathom: %s\n", safe.String(warning))
-	}
-	return nil
+	return what.write(ctx, p)
 }
 
 // closeMembers closes all at once, since each may wait for a watcher that hangs.

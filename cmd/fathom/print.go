@@ -21,6 +21,7 @@ import (
 	"fathom/views"
 	"fathom/views/filter"
 	"fathom/views/kube/apiserver"
+	"fathom/views/kube/logs"
 	"fathom/views/kube/rbac"
 	"fathom/views/kube/timeline"
 	"fathom/watchers/etcd"
@@ -34,6 +35,7 @@ func newPrint(f *flags) *cobra.Command {
 	var out, expr, selector, subresource, since string
 	var columns []string
 	var timeout time.Duration
+	var log logFlags
 	cmd := &cobra.Command{
 		Use:   "print VIEW",
 		Short: "Print a view once, for scripts and screen readers",
@@ -52,6 +54,9 @@ func newPrint(f *flags) *cobra.Command {
   # Write the last hour's changes as a table for a postmortem
   fathom print timeline --since 1h -o markdown
 
+  # Print a Deployment's errors of the last hour, with their stack traces
+  fathom print logs deploy/web --since 1h --filter 'level>=error'
+
   # List etcd keys under a prefix
   fathom print keys /registry/pods`,
 		Args: func(_ *cobra.Command, args []string) error {
@@ -66,6 +71,8 @@ func newPrint(f *flags) *cobra.Command {
 			switch {
 			case len(args) == 0:
 				return errNoView
+			case selector != "" && expr != "" && args[0] == logsView: // one selects pods, and the other records
+				log.selector = selector
 			case selector != "" && expr != "":
 				return usageError{errors.New("--selector and --filter cannot be used together")}
 			case selector != "":
@@ -74,15 +81,18 @@ func newPrint(f *flags) *cobra.Command {
 			if _, err := filter.ParseRows(expr); err != nil {
 				return usageError{err}
 			}
+			if err := log.check(cmd.Flags(), views.Format(out)); err != nil {
+				return usageError{err}
+			}
 			f.warnOfStrayContext(args)
 			what := printing{
 				line: strings.Join(args, " "), filter: expr, since: since, subresource: subresource,
-				format: views.Format(out), columns: columns,
+				format: views.Format(out), columns: columns, log: log,
 			}
 			if strings.HasPrefix(args[0], apiserver.Name) && !cmd.Flags().Changed("timeout") {
 				timeout = apiserver.PrintTimeout
 			}
-			if readsHistory := f.source.at != "" || since != ""; (f.source.fromFile() || readsHistory) && !cmd.Flags().Changed("timeout") {
+			if readsHistory := f.source.at != "" || since != "" && args[0] != logsView; (f.source.fromFile() || readsHistory) && !cmd.Flags().Changed("timeout") {
 				what.afterOpening = fileTimeout
 				timeout = openTimeout
 			}
@@ -111,11 +121,12 @@ func newPrint(f *flags) *cobra.Command {
 		},
 	}
 	outputFlag(cmd, &out, string(views.TableFormat), string(views.WideFormat), string(views.JSONFormat), string(views.YAMLFormat),
-		string(views.CSVFormat), string(views.MarkdownFormat))
+		string(views.CSVFormat), string(views.MarkdownFormat), string(logs.JSONLinesFormat), string(logs.RawFormat))
+	log.add(cmd.Flags())
 	cmd.Flags().StringVar(&expr, "filter", "", "row filter, as typed after '/' in the dashboard")
 	cmd.Flags().VarP(selectorList{(*commaList)(&selector)}, "selector", "l", "label selector, such as app=web,tier!=db")
 	cmd.Flags().StringVar(&subresource, "subresource", "", "subresource for can-i and who-can, such as log")
-	cmd.Flags().StringVar(&since, "since", "", "where the timeline or the audit log begins: a duration such as 1h, or a time such as 14:05")
+	cmd.Flags().StringVar(&since, "since", "", "where the timeline, logs or the audit log begin: a duration such as 1h, or a time such as 14:05")
 	cmd.Flags().StringSliceVar(&columns, "columns", nil, "columns to print, by header or JSON field, such as name,status,createdAt")
 	cmd.Flags().DurationVar(&timeout, "timeout", stallTimeout, "deadline for the command; without the flag, it fails after this long without progress")
 	cmd.Flags().StringVar(&f.workDir, "work-dir", "", workDirUsage)
@@ -142,6 +153,7 @@ type printing struct {
 	context      string // from @NAME; "" for the current one
 	format       views.Format
 	columns      []string
+	log          logFlags
 	alone        bool          // it needs no server, because it may only read files
 	afterOpening time.Duration // a timeout that begins once the source is open; 0 for none
 	// then is called when the view has been printed, to write more, or to fail. It may be nil.
@@ -213,13 +225,8 @@ func printView(ctx context.Context, f *flags, what printing) error {
 	if _, filters := p.(pane.Filterer); !filters && filter != "" && p.State().Phase != feed.Unsupported {
 		fmt.Fprintf(os.Stderr, "fathom: the %s view does not support filters; printing everything\n", ref.View)
 	}
-	w := bufio.NewWriter(stdout)
-	err = views.Print(withProgress(ctx), p, what.format, w, what.columns...) // it may fail after it has written a part
-	if err = cmp.Or(err, w.Flush()); err != nil {
+	if err := what.write(withProgress(ctx), p); err != nil {
 		return cmp.Or(crash, env.WithNextStep(err))
-	}
-	for _, warning := range views.Warnings(p) {
-		fmt.Fprintf(os.Stderr, "fathom: %s\n", safe.String(warning))
 	}
 	if past := env.Past(); past != nil && !past.Estimate.Until.IsZero() && !past.Estimate.Asked.IsZero() {
 		fmt.Fprintf(os.Stderr, "fathom: this is the last state %s, when no Lease was renewed; after a restore of etcd, that period is lost\n",
@@ -234,6 +241,24 @@ func printView(ctx context.Context, f *flags, what printing) error {
 	}
 	if what.then != nil {
 		return what.then(p, stdout)
+	}
+	return nil
+}
+
+// write prints a pane, and its warnings. It may fail after it has written a part.
+func (what printing) write(ctx context.Context, p pane.Pane) error {
+	warn := func(text string) { fmt.Fprintf(os.Stderr, "fathom: %s\n", safe.String(text)) }
+	if logs.IsLog(p) {
+		return logs.Print(ctx, p, what.logOptions(p.Ref(), warn), stdout)
+	}
+
+	w := bufio.NewWriter(stdout)
+	if err := cmp.Or(views.Print(ctx, p, what.format, w, what.columns...), w.Flush()); err != nil {
+		return err
+	}
+
+	for _, warning := range views.Warnings(p) {
+		warn(warning)
 	}
 	return nil
 }
@@ -254,10 +279,16 @@ func (f *flags) printCatalog(env *views.Env) *views.Catalog {
 
 // applyFlags gives a view the values of flags. They are never a part of its command, where a word could be a namespace or a context.
 func (what printing) applyFlags(ref pane.Ref, env *views.Env) (pane.Ref, error) {
+	if err := what.log.apply(&ref); err != nil {
+		return ref, usageError{err}
+	}
 	if what.since != "" {
 		setSince := timeline.SetSince
-		if ref.View == apiserver.Name {
+		switch ref.View {
+		case apiserver.Name:
 			setSince = apiserver.SetSince
+		case logsView:
+			setSince = setLogsSince
 		}
 		if err := setSince(&ref, what.since, env.AsOf()); err != nil {
 			return ref, err

@@ -86,7 +86,6 @@ var noKubelets = regexp.MustCompile(`could not read all kubelet(s| statistics) \
 var failingViews = map[string]string{
 	"audit":   "kubelets (address not allowed)",
 	"source":  "only available for dumps",
-	"logs":    "only available in the dashboard",
 	"firing":  "no alerting rules",
 	"virt":    "does not serve virtualmachines.kubevirt.io",
 	"host":    "control-plane node",

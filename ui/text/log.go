@@ -21,7 +21,9 @@ type LogView struct {
 	paint func(dst []draw.Span, l *Line) []draw.Span
 	fresh [128]drawnLine // by number
 
-	filter  func(*Line) bool
+	filter  func(record []*Line) bool
+	filters uint32   // how many there have been
+	record  []*Line  // scratch
 	around  int      // lines shown before and after each line that matches
 	seqs    []uint64 // numbers of the lines that are shown, starting at head; unused without a filter
 	head    int
@@ -134,74 +136,6 @@ func (v *LogView) marker(l *Line) []draw.Span {
 	return append(v.scratch, rule(v.w-draw.SpansWidth(v.scratch)))
 }
 
-// filterFor is how long lines are filtered for one picture, so that keys never have to wait for a long log.
-const filterFor = 10 * time.Millisecond
-
-// Filtering reports whether there are lines that have not been filtered yet. The next Draw goes on with them.
-func (v *LogView) Filtering() bool { return v.filter != nil && v.scanned < v.ring.End() }
-
-// Missed returns how many lines were dropped from the ring before they were filtered, because they came too fast.
-func (v *LogView) Missed() uint64 { return v.missed }
-
-// sync filters new lines and finds the scroll position again. It filters every line only once.
-func (v *LogView) sync() {
-	first := v.ring.First()
-	if v.filter != nil {
-		for v.head < len(v.seqs) && v.seqs[v.head] < first {
-			v.head++
-		}
-		if v.head > 1024 && v.head > len(v.seqs)/2 {
-			v.seqs = slices.Delete(v.seqs, 0, v.head)
-			v.head = 0
-		}
-		began := time.Now()
-		if v.scanned < first {
-			if v.scanned > 0 {
-				v.missed += first - v.scanned
-			}
-			v.scanned = first
-		}
-		for n := 0; v.scanned < v.ring.End() && (n%256 != 0 || v.sifting+time.Since(began) < filterFor); n++ {
-			v.sift(v.scanned)
-			v.scanned++
-		}
-		v.sifting += time.Since(began)
-	}
-	i := min(v.index(v.anchor), max(v.count()-1, 0))
-	if i < v.count() && v.seq(i) != v.anchor { // that line is gone: continue at the nearest one
-		v.sub = 0
-	}
-	v.top = i
-}
-
-// sift decides whether a line is shown: if it matches, or is near one that does.
-func (v *LogView) sift(seq uint64) {
-	l := v.ring.At(seq)
-	switch {
-	case l.Marker:
-	case v.filter(l):
-		from := max(v.ring.First(), seq-min(seq, uint64(v.around)))
-		if n := len(v.seqs); n > v.head {
-			from = max(from, v.seqs[n-1]+1)
-		}
-		for ; from < seq; from++ {
-			v.seqs = append(v.seqs, from)
-		}
-		v.after = v.around
-	case v.after > 0:
-		v.after--
-	default:
-		return
-	}
-	v.seqs = append(v.seqs, seq)
-}
-
-// SetAround shows n lines before and after each line that matches the filter.
-func (v *LogView) SetAround(n int) {
-	v.around = n
-	v.SetFilter(v.filter)
-}
-
 // index returns the index of the first line whose number is seq or higher.
 func (v *LogView) index(seq uint64) int {
 	if v.filter != nil {
@@ -253,6 +187,16 @@ func (v *LogView) Chosen() *Line {
 		return nil
 	}
 	return v.ring.At(v.cursor)
+}
+
+// ChosenRecord returns the lines of the chosen line's record, or nil.
+func (v *LogView) ChosenRecord() []*Line {
+	if v.Chosen() == nil {
+		return nil
+	}
+
+	lines, _ := v.ring.record(nil, v.cursor)
+	return lines
 }
 
 // Unchoose ends choosing. If the view is at the bottom, it follows again.
@@ -352,13 +296,6 @@ func (v *LogView) SetTimes(on bool) {
 // Times reports whether the time of each line is shown.
 func (v *LogView) Times() bool { return v.times }
 
-// SetFilter shows only markers and lines for which keep returns true. If keep is nil, it shows all lines. It filters
-// the existing lines immediately, and new ones when they arrive.
-func (v *LogView) SetFilter(keep func(*Line) bool) {
-	v.filter = keep
-	v.seqs, v.head, v.scanned, v.after, v.missed = nil, 0, 0, 0, 0
-}
-
 // SetHighlight highlights the matches of find in the visible lines, including time and prefix. If find is nil, nothing
 // is highlighted.
 func (v *LogView) SetHighlight(find MatchFunc) { v.highlight = find }
@@ -376,13 +313,22 @@ func (v *LogView) drawCursor(a draw.Area, focused bool) {
 	a.Mark(draw.Rect{Y: max(y, 0), W: a.W(), H: v.rows(at) + min(y, 0)}, flags)
 }
 
-// Shown calls f with every line that is shown, without the markers, the oldest first.
-func (v *LogView) Shown(f func(*Line)) {
+// Shown calls f with every record of which a line is shown, the oldest first. The slice is valid during the call.
+func (v *LogView) Shown(f func(record []*Line)) {
 	v.sync()
+	passed := map[*Line]bool{}
+
 	for i := range v.count() {
-		if l := v.ring.At(v.seq(i)); l != nil && !l.Marker {
-			f(l)
+		if l := v.ring.At(v.seq(i)); l == nil || l.Marker || passed[l] {
+			continue
 		}
+
+		if v.record, _ = v.ring.record(v.record[:0], v.seq(i)); len(v.record) > 1 {
+			for _, l := range v.record {
+				passed[l] = true
+			}
+		}
+		f(v.record)
 	}
 }
 

@@ -122,9 +122,9 @@ func TestFilterIsIncremental(t *testing.T) {
 	v := NewLogView(unicodeTheme, r)
 	fill(r, 0, 50)
 	asked := 0
-	v.SetFilter(func(l *Line) bool {
+	v.SetFilter(func(l []*Line) bool {
 		asked++
-		return strings.HasSuffix(l.String(), "7")
+		return strings.HasSuffix(l[0].String(), "7")
 	})
 	frame := func() string { return show(unicodeTheme, v, 40, 3) }
 	if got := frame(); got != "line 27\nline 37\nline 47" {
@@ -150,7 +150,7 @@ func TestFilterIsIncremental(t *testing.T) {
 	if got := frame(); got != "line 67\nline 68\nline 69" {
 		t.Errorf("without filter the place is not kept:\n%s", got)
 	}
-	v.SetFilter(func(*Line) bool { return false })
+	v.SetFilter(func([]*Line) bool { return false })
 	if got := first(frame()); got != "no log lines yet" {
 		t.Errorf("with nothing passing: %q", got)
 	}
@@ -160,7 +160,7 @@ func TestFilterIsIncremental(t *testing.T) {
 func TestLinesAroundMatches(t *testing.T) {
 	r := NewRing(100, 1<<20)
 	v := NewLogView(unicodeTheme, r)
-	v.SetFilter(func(l *Line) bool { return l.Text == "line 3" || l.Text == "line 5" || l.Text == "line 20" })
+	v.SetFilter(func(l []*Line) bool { return l[0].Text == "line 3" || l[0].Text == "line 5" || l[0].Text == "line 20" })
 	v.SetAround(2)
 	fill(r, 0, 21)
 	if got := strings.ReplaceAll(show(unicodeTheme, v, 40, 20), "line ", ""); strings.TrimSpace(got) != "1\n2\n3\n4\n5\n6\n7\n18\n19\n20" {
@@ -270,7 +270,7 @@ func TestLogChurn(t *testing.T) {
 			case 8:
 				v.SetFilter(nil)
 				if m := rnd.IntN(5); m > 0 {
-					v.SetFilter(func(l *Line) bool { return len(l.String())%m == 0 })
+					v.SetFilter(func(l []*Line) bool { return len(l[0].String())%m == 0 })
 				}
 			case 9:
 				v.Top()
@@ -312,7 +312,7 @@ func BenchmarkTail(b *testing.B) {
 	r := NewRing(50_000, 64<<20)
 	v := NewLogView(unicodeTheme, r)
 	v.SetWrap(true)
-	v.SetFilter(func(l *Line) bool { return strings.Contains(l.String(), "handled") })
+	v.SetFilter(func(l []*Line) bool { return strings.Contains(l[0].String(), "handled") })
 	raw := "2026-11-21T09:30:00Z INFO request handled path=/api/v1/things status=200 took=1.2ms"
 	c := draw.NewCanvas(200, 60)
 	b.ReportAllocs()

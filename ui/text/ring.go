@@ -16,6 +16,12 @@ type Line struct {
 	Text   string      // untrusted; it becomes safe when it is drawn
 	Style  theme.Style // replaces the colours of the text, unless it is Default
 	Marker bool        // a separator that is not part of the log, with Text or else Time as its caption; it matches every filter
+
+	// The distances to the neighbours in its record, or 0. Lines of other containers may stand between them.
+	above, below uint32
+	// matches is the verdict on its record by the view's filter with the number judged.
+	matches bool
+	judged  uint32
 }
 
 // String returns the text without time and prefix, and without its colours.
@@ -68,6 +74,31 @@ func (r *Ring) Append(l Line) {
 	r.bytes += l.size()
 	for r.bytes > r.maxBytes && r.n > 1 {
 		r.drop()
+	}
+}
+
+// AppendTo adds a line to the record that ends with the line last, if that is still there.
+func (r *Ring) AppendTo(last uint64, l Line) {
+	if previous := r.At(last); previous != nil {
+		l.above = uint32(r.End() - last)
+		previous.below = l.above
+	}
+
+	r.Append(l)
+}
+
+// record appends to dst what is left of the record of a line, and also returns the number of its first line.
+func (r *Ring) record(dst []*Line, seq uint64) (lines []*Line, first uint64) {
+	for l := r.At(seq); l.above > 0 && seq-uint64(l.above) >= r.first; l = r.At(seq) {
+		seq -= uint64(l.above)
+	}
+
+	for first = seq; ; {
+		l := r.At(seq)
+		if dst = append(dst, l); l.below == 0 {
+			return dst, first
+		}
+		seq += uint64(l.below)
 	}
 }
 

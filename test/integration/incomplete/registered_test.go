@@ -26,8 +26,8 @@ var withoutCase = map[string]string{
 	"shell":           "it is a terminal",
 	"attach":          "it is a terminal",
 	"console":         "it is a terminal",
-	"logs":            "it cannot be printed",
-	"logs-previous":   "it cannot be printed",
+	"logs":            "it names each log that it has not read; see views/kube/logs",
+	"logs-previous":   "as logs",
 }
 
 func TestEveryViewOfObjectsHasACase(t *testing.T) {

@@ -38,7 +38,9 @@ func (p *logsPane) Title() pane.Title {
 		count = ""
 	}
 	name := safe.Lit("logs")
-	if p.opts.Previous {
+	if p.search != nil {
+		name, count = safe.Lit("logs (search)"), countMatches(p.search.covered.Matches)
+	} else if p.opts.Previous {
 		name = safe.Lit("logs (previous)")
 	}
 	return pane.Title{Name: name, Scope: safe.String(scope), Count: count, Filter: safe.String(p.Expr.String())}
@@ -46,9 +48,13 @@ func (p *logsPane) Title() pane.Title {
 
 // State implements Pane. Why a log is as it is stands below it.
 func (p *logsPane) State() feed.State {
+	if p.search != nil {
+		return p.search.state()
+	}
+
 	st := p.state
-	if _, saved := p.replayed(); saved || p.printed != nil {
-		if st.Phase == feed.Live && p.printed == nil && p.env.IsDemo() {
+	if _, saved := p.replayed(); saved {
+		if st.Phase == feed.Live && p.env.IsDemo() {
 			st.Doing = "sample data"
 		}
 		return st
@@ -104,7 +110,7 @@ func (p *logsPane) about() (text string, style theme.Style) {
 	case st.Phase == feed.Live:
 		text = cmp.Or(text, "following")
 	}
-	text = kube.JoinDotted(kube.JoinDotted(text, p.began()), p.saidAround())
+	text = kube.JoinDotted(kube.JoinDotted(text, p.period()), p.saidDisplay())
 	if p.unfinished > 0 {
 		text = kube.JoinDotted(text, fmt.Sprintf("incomplete line (%s received)", figure.Bytes(p.unfinished)))
 	}
@@ -129,21 +135,14 @@ func (p *logsPane) about() (text string, style theme.Style) {
 	return text, style
 }
 
-// began says where the lines begin.
-func (p *logsPane) began() string {
-	if p.opts.Tail < 0 && p.opts.Since == 0 && p.ring.Dropped() == p.before {
-		return "from the beginning"
+// saidDisplay says how the filter and the chosen fields limit what is shown.
+func (p *logsPane) saidDisplay() string {
+	said := kube.JoinDotted(p.saidAround(), p.saidFields())
+	if p.Expr.IsEmpty() {
+		return said
 	}
-	for i := p.ring.First(); i < p.ring.End(); i++ {
-		switch l := p.ring.At(i); {
-		case l.Marker:
-		case l.Time.IsZero():
-			return ""
-		default:
-			return "since " + figure.Clock(l.Time)
-		}
-	}
-	return ""
+
+	return kube.JoinDotted("S searches older lines", said)
 }
 
 // unfollowed reports whether there are no pods, or none with a log.

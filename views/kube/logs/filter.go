@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"regexp"
-	"strconv"
+	"slices"
 	"strings"
 
 	"fathom/internal/logline"
@@ -12,19 +12,24 @@ import (
 	"fathom/views/filter"
 	"fathom/views/list"
 	"fathom/watchers/kinds"
+	"fathom/watchers/podlogs"
 )
 
-// lineFilter is a filter of log lines: text as in lists, and conditions on fields.
+// lineFilter is a filter of records: text as in lists, and conditions on fields. It is not safe for concurrent use.
 //
-//	timeout                       lines that contain "timeout"
+//	timeout                       records that contain "timeout"
 //	timeout !healthz              but not "healthz"
-//	level>=warn user=42           lines with these fields
-//	duration_ms>500 checkout      the same, and a text
+//	level>=warn user=42           records with these fields
+//	took>500ms checkout           the same, and a text
 type lineFilter struct {
 	text   filter.Filter
 	not    []filter.Filter
 	fields []condition
-	line   logline.Record // the last one, whose memory the next one uses again
+
+	// The next record uses this memory again.
+	parsed logline.Record
+	lines  []string
+	buffer []byte
 }
 
 // condition is one on a field.
@@ -32,6 +37,9 @@ type condition struct {
 	key, op, value string
 	same           func(string) bool // compares a text with the value
 	literal        string            // key=value, as a line without fields may contain it
+	level          logline.Level     // Unknown unless the condition is on the level
+	quantity       logline.Quantity
+	numeric        bool // the value is a quantity
 }
 
 var conditions = regexp.MustCompile(`^([\pL_@][\pL\pN_.@/-]*)(==|!=|>=|<=|=|>|<)(.+)$`)
@@ -48,6 +56,10 @@ func parseLineFilter(expr string) (f lineFilter, err error) {
 			if c.same = list.Part(c.value); c.op == "==" {
 				c.same = func(s string) bool { return strings.EqualFold(s, c.value) }
 			}
+			if logline.IsLevel(c.key) {
+				c.level = logline.ParseLevel(c.value)
+			}
+			c.quantity, c.numeric = logline.ParseQuantity(c.value)
 			f.fields = append(f.fields, c)
 			continue
 		}
@@ -68,63 +80,113 @@ func parseLineFilter(expr string) (f lineFilter, err error) {
 	return f, err
 }
 
-func (f *lineFilter) match(l *text.Line) bool {
-	s := l.String()
-	if !f.text.Match(s, kinds.Labels("")) {
+// matchShown is the filter of a [text.LogView].
+func (f *lineFilter) matchShown(record []*text.Line) bool {
+	f.lines = f.lines[:0]
+	for _, line := range record {
+		f.lines = append(f.lines, line.String())
+	}
+
+	return f.match(f.lines...)
+}
+
+// newMatcher returns a copy of the filter for another goroutine.
+func (f lineFilter) newMatcher() func([]podlogs.Line) bool {
+	own := lineFilter{text: f.text, not: f.not, fields: f.fields}
+
+	return func(record []podlogs.Line) bool {
+		own.lines = appendPlain(own.lines[:0], record)
+		return own.match(own.lines...)
+	}
+}
+
+// appendPlain appends the texts of lines without their colours.
+func appendPlain(dst []string, lines []podlogs.Line) []string {
+	for i := range lines {
+		dst = append(dst, (&text.Line{Text: lines[i].Text}).String())
+	}
+
+	return dst
+}
+
+// match looks for text in any line of a record, and for fields in its first.
+func (f *lineFilter) match(record ...string) bool {
+	if !f.passes(&f.text, record) {
 		return false
 	}
-	for _, not := range f.not {
-		if not.Match(s, kinds.Labels("")) {
+	for i := range f.not {
+		if f.passes(&f.not[i], record) {
 			return false
 		}
 	}
 	if len(f.fields) == 0 {
 		return true
 	}
-	r := &f.line
-	ok := r.Parse(s)
-	if !ok {
-		r.Level = logline.LevelOf(s)
+
+	parsed := &f.parsed
+	if !parsed.Parse(record[0]) {
+		parsed = nil
 	}
+
 	for i := range f.fields {
-		if !f.fields[i].match(r, ok, s) {
+		if !f.fields[i].match(record, parsed) {
 			return false
 		}
 	}
 	return true
 }
 
-// match reports whether a line satisfies the condition. One without fields has to contain "key=value", but its level is known.
-func (c *condition) match(r *logline.Record, fields bool, line string) bool {
-	if want := logline.ParseLevel(c.value); logline.IsLevel(c.key) && want != logline.Unknown {
-		return r.Level != logline.Unknown && list.Holds(c.op, cmp.Compare(r.Level, want)) || r.Level == logline.Unknown && c.op == "!="
+// passes reports whether any line has a text or, if that is negated, whether none has.
+func (f *lineFilter) passes(text *filter.Filter, record []string) bool {
+	if text.IsEmpty() {
+		return true
 	}
-	if !fields {
-		return (c.op[0] == '=' || c.op == "!=") && strings.Contains(strings.ToLower(line), c.literal) == (c.op != "!=")
-	}
-	for _, f := range r.All {
-		if strings.EqualFold(f.Key, c.key) || len(f.Key) > len(c.key) && strings.EqualFold(f.Key[len(f.Key)-len(c.key)-1:], "."+c.key) {
-			return c.compare(f.Value)
+
+	for _, line := range record {
+		f.buffer = append(f.buffer[:0], line...)
+		if text.MatchText(f.buffer, kinds.Labels("")) != text.Not {
+			return !text.Not
 		}
 	}
-	return c.op == "!="
+
+	return text.Not
 }
 
-func (c *condition) compare(value string) bool {
-	if c.op[0] == '<' || c.op[0] == '>' {
-		a, ok := number(value)
-		b, and := number(c.value)
-		return ok && and && list.Holds(c.op, cmp.Compare(a, b))
+// match takes nil for parsed if the record has no structure. It then has to contain "key=value", but its level is known.
+func (c *condition) match(record []string, parsed *logline.Record) bool {
+	switch {
+	case c.level != logline.Unknown && parsed != nil && parsed.Level != logline.Unknown:
+		return c.matchLevel(parsed.Level)
+	case c.level != logline.Unknown:
+		return c.matchLevel(logline.LevelOfLines(record))
+	case parsed != nil:
+		return c.matchField(parsed.Field(c.key))
+	case c.orders():
+		return c.matchField(logline.FieldInText(record[0], c.key))
 	}
-	return c.same(value) == (c.op != "!=")
+
+	hasLiteral := func(line string) bool { return strings.Contains(strings.ToLower(line), c.literal) }
+	return slices.ContainsFunc(record, hasLiteral) == (c.op != "!=")
 }
 
-// number reads a number, with or without a unit behind it: "190.2ms".
-func number(s string) (float64, bool) {
-	end := strings.IndexFunc(s, func(r rune) bool { return (r < '0' || r > '9') && r != '.' && r != '-' })
-	if end >= 0 {
-		s = s[:end]
+func (c *condition) orders() bool { return c.op[0] == '<' || c.op[0] == '>' }
+
+func (c *condition) matchLevel(level logline.Level) bool {
+	if level == logline.Unknown {
+		return c.op == "!="
 	}
-	n, err := strconv.ParseFloat(s, 64)
-	return n, err == nil
+
+	return list.Holds(c.op, cmp.Compare(level, c.level))
+}
+
+func (c *condition) matchField(field logline.Field, exists bool) bool {
+	if !exists {
+		return c.op == "!="
+	}
+	if !c.orders() { // as text, since "7d" or "12b" may be the beginning of an ID
+		return c.same(field.Value) == (c.op != "!=")
+	}
+
+	order, ok := field.Compare(c.quantity)
+	return ok && c.numeric && list.Holds(c.op, order)
 }

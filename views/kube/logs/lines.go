@@ -1,17 +1,13 @@
 package logs
 
 import (
-	"context"
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	tea "charm.land/bubbletea/v2"
 
-	"fathom/internal/figure"
 	"fathom/internal/logline"
 	"fathom/internal/mask"
 	"fathom/internal/safe"
@@ -31,7 +27,7 @@ func (p *logsPane) paint(dst []draw.Span, l *text.Line) []draw.Span {
 	if p.raw {
 		return asWritten(dst, l)
 	}
-	return Readable(dst, l, !p.view.Times())
+	return withFields(dst, l, !p.view.Times(), p.fieldsOf(l))
 }
 
 func asWritten(dst []draw.Span, l *text.Line) []draw.Span {
@@ -41,8 +37,14 @@ func asWritten(dst []draw.Span, l *text.Line) []draw.Span {
 // Readable draws a line so that it can be read at a glance. Of one with fields, the time, the level and the message come first. Of another one, the level gives
 // the colour, unless it has colours of its own.
 func Readable(dst []draw.Span, l *text.Line, clock bool) []draw.Span {
+	return withFields(dst, l, clock, nil)
+}
+
+// withFields is like [Readable], with only the fields that have these keys, if any are given.
+func withFields(dst []draw.Span, l *text.Line, clock bool, keys []string) []draw.Span {
 	r, ok := logline.Parse(l.Text)
-	if !ok || r.Message == "" && r.Level == logline.Unknown {
+	hasChosen := ok && keepFields(&r, keys)
+	if !ok || r.Message == "" && r.Level == logline.Unknown && !hasChosen {
 		n := len(dst)
 		dst = asWritten(dst, l)
 		if level := logline.LevelOf(l.Text); len(dst) == n+1 && dst[n].Style == theme.Default && level != logline.Info {
@@ -95,8 +97,10 @@ func (p *logsPane) unfold() tea.Cmd {
 	return nil
 }
 
-// Stop implements Stopper: Esc folds the line.
-func (p *logsPane) Stop() bool {
+// Stop implements Stopper: Esc folds the line, then cancels a search, then leaves its results.
+func (p *logsPane) Stop() bool { return p.fold() || p.stopSearch() }
+
+func (p *logsPane) fold() bool {
 	was := p.chosen.open
 	p.chosen = unfolded{}
 	p.view.Unchoose()
@@ -128,13 +132,18 @@ func (p *logsPane) drawLine(a draw.Area, focused bool) int {
 	}
 	if l != p.chosen.line {
 		p.chosen.line = l
-		p.chosen.view.SetLines(allOf(l, p.names.full(l.Prefix)))
+		record := p.view.ChosenRecord()
+		rows := allOf(record[0], p.names.full(l.Prefix))
+		for _, continuation := range record[1:] {
+			rows = append(rows, asWritten(nil, continuation))
+		}
+		p.chosen.view.SetLines(rows)
 		p.chosen.view.Top()
 	}
 	a.Line(0, a.W(), 0, p.env.Theme)
-	hint := " Esc closes · Enter expands "
+	hint := " Esc closes · Enter expands · c copies · F chooses fields "
 	if p.chosen.large {
-		hint = " Esc closes · Enter collapses "
+		hint = " Esc closes · Enter collapses · c copies · F chooses fields "
 	}
 	a.Text(2, 0, theme.Dim, safe.Bounded(hint, a.W()-4))
 	p.chosen.view.Draw(a.Sub(draw.Rect{Y: 1, W: a.W(), H: h - 1}), focused)
@@ -191,7 +200,7 @@ func (p *logsPane) turnAround() tea.Cmd {
 		return views.Toast("context lines require a filter; press / to set one", false)
 	case p.around < 0:
 		p.around = 0
-	case i+1 == len(around):
+	case i+1 == len(around), p.search != nil: // a search has kept nothing but matches and their context
 		p.around = -1
 	default:
 		p.around = around[i+1]
@@ -205,7 +214,7 @@ func (p *logsPane) sift() {
 	p.view.SetAround(max(0, p.around))
 	p.view.SetFilter(nil)
 	if f := p.lines; !p.Expr.IsEmpty() && p.around >= 0 {
-		p.view.SetFilter(f.match)
+		p.view.SetFilter(f.matchShown)
 	}
 }
 
@@ -214,72 +223,10 @@ func (p *logsPane) saidAround() string {
 	switch {
 	case p.Expr.IsEmpty() || p.around == 0:
 		return ""
+	case p.search != nil:
+		return fmt.Sprintf("with %d records around each match", searchContext)
 	case p.around < 0:
 		return "all lines, matches highlighted"
 	}
 	return fmt.Sprintf("with %d lines around each match", p.around)
-}
-
-// savedLine is a line on its way to a file or the clipboard.
-type savedLine struct {
-	at       time.Time
-	by, text string
-}
-
-func (l savedLine) String() string {
-	s := l.text
-	if l.by != "" {
-		s = l.by + " " + s
-	}
-	if !l.at.IsZero() {
-		s = l.at.Format("2006-01-02T15:04:05.000000Z07:00") + " " + s
-	}
-	return safe.String(s).String() // masked, and without control characters
-}
-
-func (p *logsPane) saved(l *text.Line) savedLine {
-	return savedLine{l.Time, p.names.full(l.Prefix).String(), l.String()}
-}
-
-// save writes the lines that are shown into a file.
-func (p *logsPane) save() tea.Cmd {
-	var lines []savedLine
-	p.view.Shown(func(l *text.Line) { lines = append(lines, p.saved(l)) })
-	if len(lines) == 0 {
-		return views.Toast("no lines to save yet", true)
-	}
-	return p.env.Save("fathom-logs", "txt", figure.Plural(len(lines), "line"), func(ctx context.Context, w io.Writer) error {
-		for _, l := range lines {
-			if ctx.Err() != nil {
-				return ctx.Err()
-			}
-			if _, err := fmt.Fprintln(w, l); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-}
-
-// copied is how many lines are copied if none is chosen.
-const copied = 200
-
-// copy copies the line that is chosen, or the last ones that are shown.
-func (p *logsPane) copy() tea.Cmd {
-	if p.env.Clipboard == nil {
-		return views.Toast("the clipboard is disabled over SSH; ctrl+s saves the lines to a file", true)
-	}
-	if l := p.view.Chosen(); l != nil {
-		return p.env.CopyText(l.String())
-	}
-	var last []*text.Line
-	p.view.Shown(func(l *text.Line) { last = append(last, l) })
-	if len(last) == 0 {
-		return views.Toast("no lines to copy yet", true)
-	}
-	var lines []string
-	for _, l := range last[max(0, len(last)-copied):] {
-		lines = append(lines, p.saved(l).String())
-	}
-	return p.env.CopyText(strings.Join(lines, "\n"))
 }

@@ -52,7 +52,7 @@ func TestFiltersOfLogLines(t *testing.T) {
 		}
 		var got []string
 		for i, l := range linesOfShop {
-			if f.match(&text.Line{Text: l}) {
+			if f.match(l) {
 				got = append(got, fmt.Sprint(i))
 			}
 		}
@@ -161,7 +161,7 @@ func TestFiltersOfLinesWithoutAMessage(t *testing.T) {
 		f, err := parseLineFilter(expr)
 		got := ""
 		for i, l := range lines {
-			if f.match(&text.Line{Text: l}) {
+			if f.match(l) {
 				got += fmt.Sprint(i)
 			}
 		}

@@ -57,10 +57,12 @@ type logsPane struct {
 	onDisk     bool       // the log is read from the files on this node
 	raw        bool       // lines are shown as they were written
 	chosen     unfolded
-	selected   pane.Object    // that it is linked to
-	retried    []time.Time    // since that was selected
-	idle       string         // see whyIdle
-	printed    *views.Printed // takes the lines instead of the ring; nil on a screen
+	selected   pane.Object // that it is linked to
+	retried    []time.Time // since that was selected
+	idle       string      // see whyIdle
+	writers    writers
+	fields     map[string][]string // the chosen keys, by workload
+	search     *logSearch          // whose results replace the stream; nil if there is none
 }
 
 // logSource is the log of one pod, or those of several.
@@ -99,6 +101,7 @@ func View(name string) views.View {
 		sinceKey("5", 30*time.Minute, "last 30 minutes"), sinceKey("6", time.Hour, "last hour"), sinceKey("7", 3*time.Hour, "last 3 hours"),
 		sinceKey("8", 12*time.Hour, "last 12 hours"), sinceKey("9", 24*time.Hour, "last 24 hours"),
 		turned("logs.follow", "s", "pause or follow", func(p *logsPane) { p.follow(!p.view.Following()) }).Hinted(),
+		views.NewKey("logs.search", "S", "search older", (*logsPane).searchOlder).Hinted(),
 		views.NewKey("logs.previous", "p", "previous logs", (*logsPane).turnPrevious).Hinted(),
 		views.NewKey("logs.save", "ctrl+s", "save", (*logsPane).save).Hinted(),
 		turned("logs.timestamps", "t", "timestamps", func(p *logsPane) { p.view.SetTimes(!p.view.Times()) }),
@@ -106,9 +109,10 @@ func View(name string) views.View {
 		turned("logs.wrap", "w", "wrap", func(p *logsPane) { p.view.SetWrap(!p.view.Wrapped()) }).Hinted(),
 		turned("logs.mark", "m", "insert marker", (*logsPane).mark),
 		views.NewKey("logs.line", "enter", "fields", (*logsPane).unfold).Hinted(),
+		views.NewKey("logs.fields", "F", "choose fields", (*logsPane).chooseFields),
 		turned("logs.raw", "r", "toggle raw lines", func(p *logsPane) { p.raw = !p.raw; p.view.Repaint() }),
 		views.NewKey("logs.around", "x", "context lines around matches", (*logsPane).turnAround),
-		views.NewKey("logs.copy", "c", "copy selected or latest lines", (*logsPane).copy),
+		views.NewKey("logs.copy", "c", "copy selected or latest records", (*logsPane).copy),
 		turned("logs.clear", "C", "clear", func(p *logsPane) { p.ring.Clear(); p.sift() }),
 	}
 	return v
@@ -133,7 +137,7 @@ func (p *logsPane) files() string {
 }
 
 func newLogs(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	logScope(&r)
+	Scope(&r)
 	p := &logsPane{env: env, ring: text.NewRing(logLines, logBytes)}
 	p.view = text.NewLogView(env.Theme, p.ring)
 	p.view.SetPaint(p.paint)
@@ -160,9 +164,10 @@ func (p *logsPane) aim(r pane.Ref) {
 }
 
 func (p *logsPane) Open() {
-	if p.stream != nil {
+	if p.stream != nil || p.search != nil {
 		return
 	}
+	p.fields = p.env.Memory.LogFields()
 	p.empty()
 	if p.idle = p.whyIdle(); p.idle != "" {
 		p.state = feed.State{Phase: feed.Live, Doing: "idle"}
@@ -182,23 +187,28 @@ func (p *logsPane) Open() {
 }
 
 func (p *logsPane) openIn(hub *watchers.Hub) logSource {
-	saved := podlogs.ArchiveOf(hub) != nil
-	if p.single() && !saved {
+	switch o := p.setOptions(); {
+	case podlogs.ArchiveOf(hub) != nil:
+		o.Repeat = p.env.IsDemo()
+		return podlogs.OpenReplay(hub, p.opts.Pod, o)
+	case p.single():
 		return podlogs.Open(hub, p.opts)
+	default:
+		return podlogs.OpenSet(hub, o)
 	}
-	o := podlogs.SetOptions{Namespace: p.opts.Namespace, Previous: p.opts.Previous, Since: p.opts.Since, Tail: p.opts.Tail, Container: strings.Join(p.opts.Containers, "")}
+}
+
+func (p *logsPane) setOptions() podlogs.SetOptions {
+	o := podlogs.SetOptions{
+		Namespace: p.opts.Namespace, Container: strings.Join(p.opts.Containers, ""),
+		Previous: p.opts.Previous, Since: p.opts.Since, Tail: p.opts.Tail, OnlyNew: p.opts.OnlyNew, Lossless: p.opts.Lossless,
+	}
 	if w := p.Opened.Where; w != nil {
 		o.Within, o.Match = w.Within, w.Match
 		o.Workload, _ = kube.WorkloadOf(p.Opened)
 	}
-	if !p.single() {
-		p.names.of = p.Opened.Object.Name
-	}
-	if saved {
-		o.Repeat = p.env.IsDemo() && p.printed == nil
-		return podlogs.OpenReplay(hub, p.opts.Pod, o)
-	}
-	return podlogs.OpenSet(hub, o)
+
+	return o
 }
 
 // follow follows the log or stays where it is, also once the filter is cleared.
@@ -211,14 +221,17 @@ func (p *logsPane) follow(on bool) {
 func (p *logsPane) empty() {
 	p.ring.Clear()
 	p.sift()
-	p.names = logNames{}
-	p.Stop()
+	p.names, p.writers = p.newNames(), writers{}
+	p.fold()
 	p.dropped, p.before, p.first = 0, p.ring.Dropped(), p.ring.End()
 	p.follow(p.opts.Tail >= 0 || p.opts.Since > 0) // who reads the whole log begins with its first line
 }
 
 func (p *logsPane) Close() {
 	p.idle = ""
+	if p.search != nil {
+		p.search.Cancel()
+	}
 	if p.stream != nil {
 		p.stream.Close()
 		p.stream = nil
@@ -227,10 +240,16 @@ func (p *logsPane) Close() {
 
 func (p *logsPane) reopen() {
 	p.Close()
+	if p.search != nil {
+		p.search, p.around = nil, 0
+	}
 	p.Open()
 }
 
 func (p *logsPane) Sync() bool {
+	if p.search != nil {
+		return p.syncSearch()
+	}
 	if p.idle != "" && p.idle != p.whyIdle() { // the API server is back
 		p.reopen()
 		return true
@@ -281,14 +300,14 @@ func (p *logsPane) count() bool {
 
 // take adds a line. A note is drawn across the pane, so that nobody takes it for a line of the log.
 func (p *logsPane) take(l podlogs.Line) {
-	if p.printed != nil {
-		p.printLine(l)
-		return
-	}
 	if !l.Note {
-		p.ring.Append(p.line(l))
+		p.writers.append(p.ring, &l, p.line(l))
 		return
 	}
+	p.ring.Append(text.Line{Marker: true, Text: p.noteText(l)})
+}
+
+func (p *logsPane) noteText(l podlogs.Line) string {
 	note := l.Text
 	if !p.single() && !strings.Contains(note, l.Pod) {
 		note = l.Pod + ": " + note
@@ -296,7 +315,7 @@ func (p *logsPane) take(l podlogs.Line) {
 	if l.Context != "" {
 		note = l.Context + ": " + note
 	}
-	p.ring.Append(text.Line{Marker: true, Text: note})
+	return note
 }
 
 // line is a line of a log with the pod and the container that wrote it.
@@ -322,6 +341,10 @@ func Line(l podlogs.Line) text.Line {
 func (p *logsPane) Draw(a draw.Area, focused bool) {
 	const least = 4 // lines from which on one is for the state
 	a = document.Padded(a)
+	if p.search != nil {
+		p.drawSearch(a, focused)
+		return
+	}
 	if p.ring.Len() == 0 {
 		text, style := p.none()
 		list.Sentence(a, 0, a.H(), style, text)
@@ -347,11 +370,14 @@ func (p *logsPane) SetFilter(expr string) error {
 	if err != nil {
 		return err
 	}
+	if p.search != nil && whole.String() != p.Expr.String() { // its results say nothing about another filter
+		p.reopen()
+	}
 	if p.Expr.IsEmpty() {
 		p.unfiltered = p.view.Place()
 	}
 	p.Expr, p.lines = whole, f
-	p.view.SetEmpty(safe.Sprintf("no line matches /%s", whole))
+	p.view.SetEmpty(safe.Sprintf("no loaded line matches /%s", whole))
 	p.sift()
 	if whole.IsEmpty() {
 		p.view.Return(p.unfiltered)
@@ -418,8 +444,8 @@ func (p *logsPane) nextContainer() tea.Cmd {
 	return nil
 }
 
-// logScope takes a label selector for one of pods, as in ":logs app=web". A filter of another sort is for the lines.
-func logScope(r *pane.Ref) {
+// Scope takes a label selector for one of pods, as in ":logs app=web". A filter of another sort is for the lines.
+func Scope(r *pane.Ref) {
 	if sel, ok := strings.CutPrefix(r.Filter, "-l "); ok && r.Where == nil {
 		if of, ok := kube.PodsOf(r.Namespace, sel, sel); ok {
 			r.Where, r.Filter = of.Where, ""

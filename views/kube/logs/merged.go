@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"fathom/internal/safe"
-	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/fleet"
@@ -34,11 +32,7 @@ type mergedLogs struct {
 func (p *logsPane) openMerged() *mergedLogs {
 	m := &mergedLogs{members: p.members, sources: make([]logSource, len(p.members)), began: time.Now()}
 
-	labels := fleet.LabelsOf(p.members)
-	p.names.contexts = map[string]draw.Span{}
-
 	for i, member := range p.members {
-		p.names.contexts[member.Name] = draw.Span{Text: safe.String(labels[i] + " "), Style: member.Style()}
 		if member.Err == nil {
 			m.sources[i] = p.openIn(member.Env.Hub)
 		}
@@ -136,6 +130,17 @@ func (m *mergedLogs) State() feed.State {
 		state.Doing = cmp.Or(state.Doing, "loading")
 	}
 	return state
+}
+
+// Gaps is like [podlogs.Set.Gaps].
+func (m *mergedLogs) Gaps() (gaps []string) {
+	for member, source := range m.each {
+		for _, gap := range gapsOf(source) {
+			gaps = append(gaps, member.Name+" "+gap)
+		}
+	}
+
+	return gaps
 }
 
 func (m *mergedLogs) Close() {

@@ -8,6 +8,7 @@ import (
 	"fathom/internal/safe"
 	"fathom/theme"
 	"fathom/ui/draw"
+	"fathom/views/fleet"
 	"fathom/watchers/podlogs"
 )
 
@@ -20,6 +21,22 @@ type logNames struct {
 	width int
 
 	contexts map[string]draw.Span // by name, if they are merged
+}
+
+func (p *logsPane) newNames() logNames {
+	var names logNames
+	if !p.single() {
+		names.of = p.Opened.Object.Name
+	}
+
+	if p.members != nil {
+		names.contexts = map[string]draw.Span{}
+		for i, label := range fleet.LabelsOf(p.members) {
+			names.contexts[p.members[i].Name] = draw.Span{Text: safe.String(label + " "), Style: p.members[i].Style()}
+		}
+	}
+
+	return names
 }
 
 // logName is who wrote a line. The container is empty if it is the only one of its pod, and the pod if there is only one.
@@ -42,7 +59,7 @@ const mostName = 24
 
 // prefix is what stands before a line.
 func (n *logNames) prefix(l *podlogs.Line) []draw.Span {
-	key := logName{l.Context, l.Namespace, l.Pod, l.Container}
+	key := writerOf(l)
 	if l.Only {
 		key.container = ""
 	}

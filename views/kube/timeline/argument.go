@@ -73,7 +73,7 @@ func checkSince(since, now time.Time) error {
 // SetSince applies the flag --since to a view. All of text is the time.
 func SetSince(ref *pane.Ref, text string, now time.Time) (err error) {
 	if ref.View != View().Name {
-		return fmt.Errorf("--since applies to the timeline, not to %s: use --at for an earlier state, or --filter 'age<1h'", ref.View)
+		return fmt.Errorf("--since applies to the timeline and to logs, not to %s: use --at for an earlier state, or --filter 'age<1h'", ref.View)
 	}
 	if ref.Since, err = parseTime(text, now); err != nil {
 		return fmt.Errorf("--since: %w", err)

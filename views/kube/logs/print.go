@@ -1,0 +1,185 @@
+package logs
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"sync"
+	"time"
+
+	"fathom/internal/figure"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/watchers/podlogs"
+)
+
+const (
+	// sortedAtOnce is how much memory the lines take that are merged by time. More are written in several blocks.
+	sortedAtOnce = 64 << 20
+	lineOverhead = 160 // bytes of a podlogs.Line
+)
+
+// PrintOptions are the flags of `fathom print logs`.
+type PrintOptions struct {
+	Format    views.Format
+	Columns   []string
+	Container string
+	Since     time.Time
+	Tail      *int64 // lines of each container, or -1 for all; nil for the default
+	Previous  bool
+	Follow    bool
+
+	// Warn takes what is left out, as untrusted text.
+	Warn func(string)
+}
+
+// IsLog reports whether a pane can be passed to [Print].
+func IsLog(p pane.Pane) bool {
+	_, ok := p.(*logsPane)
+	return ok
+}
+
+// Print writes the records that pass the filter of a pane that is not open. If a log cannot be read, it writes the others and fails.
+func Print(ctx context.Context, of pane.Pane, o PrintOptions, w io.Writer) error {
+	p := of.(*logsPane)
+	if o.Container != "" {
+		p.opts.Containers = []string{o.Container}
+	}
+
+	out, err := newRecordWriter(w, o, p.members != nil)
+	if err != nil {
+		return err
+	}
+
+	if o.Follow && !p.isSaved() {
+		err = p.printFollowing(ctx, o, out)
+	} else {
+		err = p.printOnce(ctx, o, out)
+	}
+
+	if err != nil {
+		return fmt.Errorf("printing logs: %w", err)
+	}
+	return nil
+}
+
+func (p *logsPane) isSaved() bool { return p.env.Hub != nil && podlogs.ArchiveOf(p.env.Hub) != nil }
+
+func (p *logsPane) scanFor(o PrintOptions) *podlogs.Scan {
+	scan := p.newScan()
+	if scan.Since = o.Since; o.Previous {
+		scan.Runs = podlogs.PreviousRun
+	}
+
+	switch {
+	case o.Tail != nil:
+		scan.Tail = *o.Tail
+	case p.isSaved() && o.Since.IsZero(): // scripts rely on this default
+		scan.Tail, scan.SharedTail = tailLines, true
+	}
+
+	return scan
+}
+
+func (p *logsPane) printOnce(ctx context.Context, o PrintOptions, out *recordWriter) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	sorter := blockSorter{out: out, failed: cancel}
+	scan := p.scanFor(o)
+	scan.Keep = sorter.keep
+
+	scan.Run(ctx, p.env.Group)
+	if sorter.writeBlock(); sorter.err != nil {
+		return sorter.err
+	}
+
+	covered := scan.Covered()
+	describe := func(kinds ...podlogs.GapKind) []string { return describeGaps(covered.Gaps, math.MaxInt, kinds...) }
+
+	warnings, failures := describe(podlogs.NoLog, podlogs.NotCollected), describe(podlogs.Failed)
+	if covered.Read == 0 && covered.Containers > 0 {
+		warnings, failures = describe(podlogs.NoLog), describe(podlogs.NotCollected, podlogs.Failed)
+	}
+
+	if covered.Pods == 0 && len(failures) == 0 {
+		warnings = append(warnings, p.whyUnfollowed())
+	}
+	if scan.SharedTail && covered.Skipped > 0 {
+		warnings = append(warnings, "tail only, "+figure.Plural(int(covered.Skipped), "older line")+" omitted: --tail=-1 prints all")
+	}
+	if !o.Since.IsZero() && covered.LastStart.Sub(o.Since) > time.Minute && o.Tail == nil {
+		warnings = append(warnings, "a container has no lines before "+figure.Clock(covered.LastStart)+
+			": it was silent or not running, or its log was rotated")
+	}
+	if sorter.blocks > 1 && covered.Read > 1 {
+		warnings = append(warnings, "too many lines to merge by time at once; those of each container are in order")
+	}
+
+	var err error
+	if len(failures) == 0 || covered.Matches > 0 {
+		err = out.flush()
+	}
+	if len(failures) > 0 {
+		last := failures[len(failures)-1]
+		if covered.Bytes > 0 {
+			last = "output is incomplete: " + last
+		}
+		warnings, err = append(warnings, failures[:len(failures)-1]...), cmp.Or(err, errors.New(last))
+	}
+
+	for _, warning := range warnings {
+		o.Warn(warning)
+	}
+	return err
+}
+
+// blockSorter merges the records of a scan by time, in bounded memory.
+type blockSorter struct {
+	out    *recordWriter
+	failed func()
+
+	mu     sync.Mutex
+	lines  []podlogs.Line
+	bytes  int
+	blocks int
+	err    error
+}
+
+func (s *blockSorter) keep(record []podlogs.Line) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.lines = append(s.lines, record...)
+	if s.bytes += sizeOf(record); s.bytes > sortedAtOnce {
+		s.writeBlock()
+	}
+}
+
+func (s *blockSorter) writeBlock() {
+	podlogs.SortLines(s.lines)
+
+	for first, end := 0, 1; end <= len(s.lines) && s.err == nil; end++ {
+		if end == len(s.lines) || !s.lines[end].Continues {
+			s.err, first = s.out.write(s.lines[first:end]), end
+		}
+	}
+	if s.err != nil {
+		s.failed()
+	}
+
+	clear(s.lines)
+	s.lines, s.bytes = s.lines[:0], 0
+	s.blocks++
+}
+
+func sizeOf(record []podlogs.Line) (bytes int) {
+	for i := range record {
+		bytes += lineOverhead + len(record[i].Text)
+	}
+
+	return bytes
+}

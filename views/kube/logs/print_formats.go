@@ -1,0 +1,163 @@
+package logs
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"fathom/internal/logline"
+	"fathom/internal/mask"
+	"fathom/views"
+	"fathom/watchers/podlogs"
+)
+
+// The formats that only logs have. They are written as the lines are read.
+const (
+	JSONLinesFormat views.Format = "jsonl"
+	RawFormat       views.Format = "raw"
+	// followedTable is a table whose columns are not aligned, since its rows are not known in advance.
+	followedTable views.Format = "followed"
+)
+
+// maxTable bounds the lines of the other formats, which are built in memory.
+const maxTable = 256 << 20
+
+var errLargeTable = errors.New("too many lines for this format: use -o jsonl or -o raw, or narrow them with --since, --tail or --filter")
+
+// jsonRecord is a line of -o jsonl.
+type jsonRecord struct {
+	Time      *time.Time `json:"time"`
+	Context   string     `json:"context,omitempty"`
+	Namespace string     `json:"namespace"`
+	Pod       string     `json:"pod"`
+	Container string     `json:"container"`
+	Level     string     `json:"level,omitempty"`
+	Text      string     `json:"text"`
+}
+
+// recordWriter writes masked records in a format of print.
+type recordWriter struct {
+	out     *bufio.Writer
+	format  views.Format
+	columns []string
+	table   *views.Printed // nil for the formats that stream
+	bytes   int            // in the table
+}
+
+func newRecordWriter(w io.Writer, o PrintOptions, merged bool) (*recordWriter, error) {
+	writer := &recordWriter{out: bufio.NewWriterSize(w, 64<<10), format: o.Format, columns: o.Columns}
+
+	switch {
+	case o.Format == JSONLinesFormat, o.Format == RawFormat:
+	case o.Follow && o.Format == views.JSONFormat: // as for fathom follow
+		writer.format = JSONLinesFormat
+	case o.Follow:
+		writer.format = followedTable
+	default:
+		writer.table = newTable(merged)
+		return writer, newTable(merged).Select(o.Columns) // before any log is read
+	}
+
+	return writer, nil
+}
+
+func newTable(merged bool) *views.Printed {
+	table := &views.Printed{
+		Titles: []string{"TIME", "POD", "CONTAINER", "TEXT"},
+		Keys:   []string{"time", "namespace", "pod", "container", "text"},
+	}
+	if merged {
+		table.Titles, table.Keys = slices.Insert(table.Titles, 0, "CONTEXT"), slices.Insert(table.Keys, 0, "context")
+	}
+
+	return table
+}
+
+func (w *recordWriter) write(record []podlogs.Line) (err error) {
+	if w.format == JSONLinesFormat {
+		return w.writeJSON(record)
+	}
+
+	for _, l := range record {
+		switch line := Line(l); w.format {
+		case RawFormat:
+			_, err = w.out.WriteString(exported(line.String()) + "\n")
+		case followedTable:
+			_, err = w.out.WriteString(exported(strings.Join(cellsOf(l, line.String()), "  ")) + "\n")
+		case views.TableFormat, views.WideFormat:
+			w.addRow(l, strings.ReplaceAll(line.String(), "\t", "    "))
+		default:
+			w.addRow(l, line.Text)
+		}
+	}
+
+	if w.bytes > maxTable {
+		return errLargeTable
+	}
+	return err
+}
+
+func cellsOf(l podlogs.Line, text string) []string {
+	cells := []string{l.Context, "-", l.Pod, l.Container, text}
+	if !l.Time.IsZero() {
+		cells[1] = l.Time.UTC().Format(time.RFC3339)
+	}
+
+	if l.Context == "" {
+		return cells[1:]
+	}
+	return cells
+}
+
+func (w *recordWriter) addRow(l podlogs.Line, text string) {
+	values := []any{l.Context, nil, l.Namespace, l.Pod, l.Container, text}
+	if !l.Time.IsZero() {
+		values[1] = l.Time.UTC().Format(time.RFC3339Nano)
+	}
+	if l.Context == "" {
+		values = values[1:]
+	}
+
+	w.table.Rows, w.table.Values = append(w.table.Rows, cellsOf(l, text)), append(w.table.Values, values)
+	w.bytes += lineOverhead + len(text)
+}
+
+func (w *recordWriter) writeJSON(record []podlogs.Line) error {
+	texts := make([]string, len(record))
+	for i, l := range record {
+		texts[i] = mask.Line(Line(l).Text)
+	}
+
+	first := record[0]
+	object := jsonRecord{
+		Context: first.Context, Namespace: first.Namespace, Pod: first.Pod, Container: first.Container,
+		Level: strings.ToLower(logline.LevelOfLines(appendPlain(nil, record)).String()), Text: strings.Join(texts, "\n"),
+	}
+	if !first.Time.IsZero() {
+		object.Time = new(first.Time.UTC())
+	}
+
+	data, err := json.Marshal(object)
+	if err == nil {
+		_, err = w.out.Write(append(views.EscapeJSON(data), '\n'))
+	}
+	return err
+}
+
+// flush writes a table as a whole, so it may be called only once for those formats.
+func (w *recordWriter) flush() error {
+	if w.table != nil {
+		if err := w.table.Select(w.columns); err != nil {
+			return err
+		}
+		if err := w.table.Write(w.format, w.out); err != nil {
+			return err
+		}
+	}
+
+	return w.out.Flush()
+}
