@@ -91,7 +91,9 @@ func (v *LogView) line(i int) []draw.Span {
 		v.buf = l.Time.AppendFormat(v.buf[:0], "15:04:05.000 ")
 		v.scratch = append(v.scratch, draw.Span{Text: safe.Bytes(v.buf), Style: theme.Dim})
 	}
-	if len(l.Prefix) > 0 {
+	if followsItsRecord := l.above == 1 && i > v.top && v.seq(i-1) == v.seq(i)-1; followsItsRecord && len(l.Prefix) > 0 {
+		v.scratch = append(v.scratch, v.gutter(l.Prefix))
+	} else if len(l.Prefix) > 0 {
 		v.scratch = append(v.scratch, l.Prefix...)
 		if last := l.Prefix[len(l.Prefix)-1].Text; !strings.HasSuffix(last.String(), " ") {
 			v.scratch = append(v.scratch, draw.Span{Text: safe.Lit(" ")})
@@ -108,7 +110,18 @@ func (v *LogView) line(i int) []draw.Span {
 		}
 	}
 	v.scratch = append(v.scratch, c.spans...)
+	if isContext := v.filter != nil && !l.matches; isContext {
+		for i := range v.scratch {
+			v.scratch[i].Style = theme.Dim
+		}
+	}
 	return v.scratch
+}
+
+// gutter stands in place of a continuation's prefix, so that a record reads as one block.
+func (v *LogView) gutter(prefix []draw.Span) draw.Span {
+	bar := string(v.th.Glyphs().Vertical) + " "
+	return draw.Span{Text: safe.Unmasked(strings.Repeat(" ", max(0, draw.SpansWidth(prefix)-2)) + bar), Style: prefix[0].Style}
 }
 
 // drawnLine is the text of a line as it was drawn last.

@@ -145,6 +145,15 @@ func (p *logsPane) saidDisplay() string {
 	return kube.JoinDotted("S searches older lines", said)
 }
 
+// keyHint names the keys for which the footer has no room.
+func (p *logsPane) keyHint() string {
+	if p.Expr.IsEmpty() {
+		return "/ filter · 0-9 period"
+	}
+
+	return "x context"
+}
+
 // unfollowed reports whether there are no pods, or none with a log.
 func (p *logsPane) unfollowed() bool {
 	return !p.single() && p.state.Phase == feed.Live && p.pods == 0 && !p.lacksClusters()

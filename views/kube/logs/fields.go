@@ -81,7 +81,7 @@ func splitKeys(typed string) []string { return strings.Fields(strings.ReplaceAll
 func (p *logsPane) chooseFields() tea.Cmd {
 	workload, offered := p.offeredFields()
 	if len(offered) == 0 {
-		return views.Toast("no fields to choose: these lines are not JSON, logfmt or klog", false)
+		return views.Toast("no fields to choose: the newest lines of this workload are not structured", false)
 	}
 
 	return views.Send(pane.AskMsg{

@@ -198,9 +198,11 @@ func (p *logsPane) turnAround() tea.Cmd {
 	switch i := slices.Index(around, p.around); {
 	case p.Expr.IsEmpty():
 		return views.Toast("context lines require a filter; press / to set one", false)
-	case p.around < 0:
+	case p.search != nil && p.around == 0: // it has kept nothing but matches and their context
+		p.around = logLines
+	case p.search != nil, p.around < 0:
 		p.around = 0
-	case i+1 == len(around), p.search != nil: // a search has kept nothing but matches and their context
+	case i+1 == len(around):
 		p.around = -1
 	default:
 		p.around = around[i+1]
@@ -223,8 +225,6 @@ func (p *logsPane) saidAround() string {
 	switch {
 	case p.Expr.IsEmpty() || p.around == 0:
 		return ""
-	case p.search != nil:
-		return fmt.Sprintf("with %d records around each match", searchContext)
 	case p.around < 0:
 		return "all lines, matches highlighted"
 	}

@@ -357,6 +357,9 @@ func (p *logsPane) Draw(a draw.Area, focused bool) {
 	}
 	p.view.Draw(a.Sub(draw.Rect{W: a.W(), H: a.H() - 1}), focused)
 	text, style := p.about() // how much is below the screen is known now
+	if hinted := kube.JoinDotted(text, p.keyHint()); safe.String(hinted).Width() <= a.W() && focused {
+		text = hinted
+	}
 	a.Text(0, a.H()-1, style, safe.Bounded(text, a.W()))
 }
 

@@ -74,9 +74,16 @@ func (p *logsPane) startSearch(limit int64) {
 
 	p.Close()
 	p.around = 0
-	p.empty()
-	p.follow(true)
+	p.emptyForResults()
 	p.search = &logSearch{Search: podlogs.StartSearch(p.env.Group, scan, limit), began: p.env.Now(), shown: &podlogs.Found{}}
+}
+
+// emptyForResults lets each pod keep its colour.
+func (p *logsPane) emptyForResults() {
+	names := p.names
+	p.empty()
+	p.names = names
+	p.follow(true)
 }
 
 func (p *logsPane) stopSearch() bool {
@@ -106,8 +113,7 @@ func (p *logsPane) syncSearch() bool {
 	// New results are sorted in among the others, which would move the lines that somebody is reading.
 	if found := s.Found(); found != s.shown && (p.view.Following() || phase != podlogs.Searching) {
 		s.shown, changed = found, true
-		p.empty()
-		p.follow(true)
+		p.emptyForResults()
 
 		for _, line := range found.Lines {
 			p.take(line)
@@ -137,7 +143,7 @@ type statusLine struct {
 }
 
 // status says what was covered, what was not, and which keys go on.
-func (s *logSearch) status(display string) (lines []statusLine) {
+func (s *logSearch) status() (lines []statusLine) {
 	c := s.covered
 	read := figure.Plural(c.Containers, "container")
 	if c.Read < c.Containers {
@@ -156,7 +162,7 @@ func (s *logSearch) status(display string) (lines []statusLine) {
 	if c.PreviousRuns > 0 {
 		read += " and " + figure.Plural(c.PreviousRuns, "previous run")
 	}
-	lines = append(lines, statusLine{kube.JoinDotted(fmt.Sprintf("searched %s (%s)", read, figure.Bytes(c.Bytes)), saidStarts(c)), theme.Default})
+	lines = append(lines, statusLine{fmt.Sprintf("searched %s (%s)", read, figure.Bytes(c.Bytes)), theme.Info})
 
 	if len(s.unread) > 0 {
 		lines = append(lines, statusLine{"incomplete: " + figure.Some(s.unread, 1), theme.Warn})
@@ -165,7 +171,7 @@ func (s *logSearch) status(display string) (lines []statusLine) {
 		lines = append(lines, statusLine{"only the newest matches are shown: narrow the filter, or use fathom print logs", theme.Warn})
 	}
 
-	return append(lines, statusLine{kube.JoinDotted(display, "x toggles context · Esc returns to the log"), theme.Dim})
+	return append(lines, statusLine{kube.JoinDotted(saidStarts(c), "x context · Esc back to the log"), theme.Dim})
 }
 
 func saidStarts(c podlogs.Covered) string {
@@ -181,14 +187,16 @@ func saidStarts(c podlogs.Covered) string {
 
 func (p *logsPane) drawSearch(a draw.Area, focused bool) {
 	var rows []draw.Span
-	for _, line := range p.search.status(p.saidAround()) {
+	for _, line := range p.search.status() {
 		for _, row := range draw.Wrap(line.text, a.W()) {
 			rows = append(rows, draw.Span{Text: row, Style: line.style})
 		}
 	}
 
 	height := a.H() - p.drawLine(a, focused)
-	rows = rows[:min(len(rows), (height+1)/2)]
+	if rows = rows[:min(len(rows), (height+1)/2)]; p.chosen.open {
+		rows = rows[:min(len(rows), 1)]
+	}
 	height -= len(rows)
 
 	for i, row := range rows {
