@@ -43,7 +43,7 @@ func TestShellsComplete(t *testing.T) {
 		"-n s":           {"shop"},
 		"print -n shop,": {"shop,data", "shop,shop"},
 		"--context ":     {"prod", "stage"},
-		"print -o j":     {"json"},
+		"print -o j":     {"json", "jsonl"},
 	} {
 		var out strings.Builder
 		root := newRoot()
