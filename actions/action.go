@@ -75,7 +75,7 @@ type Target struct {
 	Endpoint        string // etcd client URL of the member; for information only, because members are found by ID
 	// Detail contains what the selected row knew. "replicas" is spec.replicas; scaling is refused if it has changed.
 	// "dbSize" is the size of a member's database in bytes, which shows after a lost answer whether it was
-	// defragmented, and "dbSizeInUse" how much of it is in use. "revision" is the latest revision seen, "peerURLs" a
+	// defragmented, and "dbSizeInUse" how much of it is in use. "peerURLs" are a
 	// member's peer URLs, separated by commas, and "nextName" a name for a new member.
 	Detail map[string]string
 	// of identifies the cluster to which the target belongs, if that is known from the journal.

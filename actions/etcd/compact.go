@@ -21,9 +21,6 @@ const compactTimeout = 5 * time.Minute
 // keepRevisions is how many revisions to keep by default. If there are fewer than twice as many, half of them are kept.
 const keepRevisions = 1000
 
-// detailRevision is the key in Target.Detail for the latest revision that the screen has seen, in decimal.
-const detailRevision = "revision"
-
 func compact() actions.Action {
 	return actions.Action{
 		ID: "etcd.compact", Title: "Compact history", Verb: "compact", Etcd: true, Resources: []string{"etcd"},
@@ -32,10 +29,8 @@ func compact() actions.Action {
 		Input: &actions.Input{
 			Prompt:  "Compact up to revision",
 			Example: "4000",
-			Initial: func(t actions.Target) string {
-				rev, _ := strconv.ParseInt(t.Detail[detailRevision], 10, 64)
-				return strconv.FormatInt(max(1, rev-min(keepRevisions, rev/2)), 10)
-			},
+			Current: proposeRevision,
+			Whole:   true,
 			Check: func(_ actions.Target, s string) error {
 				_, err := parseRevision(s)
 				return err
@@ -61,20 +56,41 @@ type compaction struct {
 	compacted int64 // history before this revision has already been deleted; 0 if none has, as far as is known
 }
 
+// readHistoryRange returns a compaction without its revision.
+func readHistoryRange(ctx context.Context, c *cluster.Cluster, t actions.Target) (compaction, error) {
+	q, err := lookAt(ctx, c, t)
+	if err != nil {
+		return compaction{}, err
+	}
+	p := compaction{at: q.sender(0), now: q.revision()}
+	if q.leader() == nil {
+		return p, errNoLeader
+	}
+	p.compacted, err = actions.Read(ctx, "the compact revision", p.at.conn.Compacted)
+	return p, err
+}
+
+// proposeRevision returns a revision within the history that is left.
+func proposeRevision(ctx context.Context, c *cluster.Cluster, t actions.Target) (value, note string, err error) {
+	p, err := readHistoryRange(ctx, c, t)
+	if err != nil {
+		return "", "", err
+	}
+	if p.compacted >= p.now {
+		return "", "", actions.Refuse("nothing to compact: no key has changed since the compaction at revision %d", p.compacted)
+	}
+
+	kept := min(keepRevisions, (p.now-p.compacted)/2)
+	return strconv.FormatInt(p.now-kept, 10), fmt.Sprintf("The history has revisions %d to %d.", max(1, p.compacted), p.now), nil
+}
+
 func planCompact(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (compaction, error) {
 	rev, err := parseRevision(input)
 	if err != nil {
 		return compaction{}, actions.Unsent(err)
 	}
-	q, err := lookAt(ctx, c, t)
-	if err != nil {
-		return compaction{}, err
-	}
-	p := compaction{at: q.sender(0), rev: rev, now: q.revision()}
-	if q.leader() == nil {
-		return p, errNoLeader
-	}
-	p.compacted, err = actions.Read(ctx, "the compact revision", p.at.conn.Compacted)
+	p, err := readHistoryRange(ctx, c, t)
+	p.rev = rev
 	switch {
 	case err != nil:
 		return p, err

@@ -130,7 +130,7 @@ func testCompact(t *testing.T) {
 	etcd := testactions.NewEtcd(t, 3)
 	r := newRig(t, testactions.Servers{Etcd: etcd})
 	target := etcd.ClusterTarget()
-	if got := r.Action("etcd.compact").Input.Initial(target); got != "4000" {
+	if got, _, _ := r.Action("etcd.compact").Input.Current(t.Context(), r.Cluster(), target); got != "4000" {
 		t.Errorf("suggested revision %s", got)
 	}
 	testactions.WantContains(t, r.Previewed("etcd.compact", "4000", target), "revision 3000 (the last compaction) to revision 4000", "the last 1000 revisions are kept", "API server compacts etcd every 5 minutes")

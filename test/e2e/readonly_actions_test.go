@@ -136,7 +136,7 @@ func inputFor(t *testing.T, a actions.Action, target actions.Target) string {
 	case a.ID == etcdactions.IDSnapshot:
 		return filepath.Join(t.TempDir(), "snapshot.db")
 	case a.ID == "etcd.compact":
-		return a.Input.Initial(target)
+		return target.Detail["revision"]
 	}
 	return cmp.Or(a.Input.Example, "5")
 }

@@ -221,14 +221,11 @@ func clusterTarget(name string, s *etcd.Snapshot) ([]actions.Target, string) {
 		Kind: "Etcd", Resource: "etcd", Name: cmp.Or(name, "etcd"), UID: fmt.Sprintf("%x", s.ClusterID),
 		Detail: map[string]string{"nextName": nextName(s.Members)},
 	}
-	var rev int64
 	for _, m := range s.Members {
-		rev = max(rev, m.Revision)
 		if m.Reachable && (t.Endpoint == "" || m.Role == etcd.Leader) {
 			t.Endpoint = m.Endpoint
 		}
 	}
-	t.Detail["revision"] = strconv.FormatInt(rev, 10)
 	return []actions.Target{t}, ""
 }
 
