@@ -1,6 +1,7 @@
 package kube
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -30,11 +31,15 @@ type Change struct {
 	Preview func(ctx context.Context, c *cluster.Cluster, t actions.Target, before, after *unstructured.Unstructured) []string
 	// Done completes the sentence "Deployment shop/cart ...": "is paused".
 	Done func(r actions.Request) string
+	// Already completes that sentence if there is nothing to change: "already uses this image". It may be empty.
+	Already string
 	// Final means that it makes no sense to take the change back, as for a restart.
 	Final bool
 	// Kept means that whoever manages the object leaves the change alone, because manifests seldom set its fields.
 	Kept bool
 }
+
+func (c Change) already() string { return cmp.Or(c.Already, "is already in the requested state") }
 
 // With completes an action that only changes fields of an object.
 func With(a actions.Action, change Change) actions.Action {
@@ -101,7 +106,7 @@ func (a changing) tryChange(ctx context.Context, c *cluster.Cluster, t actions.T
 	}
 	p.Edits = edits.Between(before.Object, after.Object)
 	if len(p.Edits) == 0 {
-		return p, actions.Refuse("Nothing to change: %s %s", t, a.Done(r))
+		return p, actions.Refuse("Nothing to change: %s %s", t, a.already())
 	}
 	var lines []string
 	stored := after
@@ -167,7 +172,7 @@ func (a changing) change(ctx context.Context, c *cluster.Cluster, r actions.Requ
 		}
 		all := edits.Between(before.Object, after.Object)
 		if len(all) == 0 {
-			return fmt.Sprintf("No change needed: %s %s; nothing was sent", r.Target, a.Done(r)), nil
+			return fmt.Sprintf("No change needed: %s %s; nothing was sent", r.Target, a.already()), nil
 		}
 		if !a.Final {
 			if err := r.Keep(undoOf(r.Target, a.Subresource, before, after, all)); err != nil {

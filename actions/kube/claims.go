@@ -30,8 +30,9 @@ func expandClaim() actions.Action {
 		Preview: func(context.Context, *cluster.Cluster, actions.Target, *unstructured.Unstructured, *unstructured.Unstructured) []string {
 			return []string{"This cannot be undone. Some file systems are resized only when a pod remounts the volume."}
 		},
-		Done:  func(r actions.Request) string { return "will be expanded to " + r.Input },
-		Final: true,
+		Done:    func(r actions.Request) string { return "will be expanded to " + r.Input },
+		Already: "already requests this size",
+		Final:   true,
 	})
 }
 

@@ -66,7 +66,8 @@ func setImage() actions.Action {
 			}
 			return nil
 		},
-		Done: func(r actions.Request) string { return "uses " + r.Input },
+		Done:    func(r actions.Request) string { return "uses " + r.Input },
+		Already: "already uses this image",
 	})
 }
 

@@ -81,7 +81,8 @@ func metadata(a actions.Action, field string, split func(string) []string) actio
 			}
 			return nil
 		},
-		Done: func(actions.Request) string { return "has the new " + field },
+		Done:    func(actions.Request) string { return "has the new " + field },
+		Already: "already has these " + field,
 	})
 }
 

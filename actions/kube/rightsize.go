@@ -26,7 +26,7 @@ func RightSize() actions.Action {
 		},
 	}, Change{
 		Edit: func(o *unstructured.Unstructured, r actions.Request) error {
-			if lowersLimit(o, r.Input) {
+			if lowersLimit(o, r) {
 				return actions.Refuse("%s now has a higher limit than the recommendation: press Ctrl-R", r.Target)
 			}
 			return setSizes(o, r)
@@ -38,16 +38,21 @@ func RightSize() actions.Action {
 	})
 }
 
-func lowersLimit(o *unstructured.Unstructured, input string) bool {
-	sizes, _ := parseSizes(input)
+func lowersLimit(o *unstructured.Unstructured, r actions.Request) bool {
+	typed, _ := parseSizes(r.Input)
 	all, _ := containers(o)
 
-	for _, container := range all {
-		for _, s := range sizes {
-			text, _, _ := unstructured.NestedString(container, "resources", "limits", s.resource)
+	for _, wanted := range typed {
+		i, err := findContainer(o, r.Target, wanted.name)
+		if err != nil {
+			continue // setSizes reports it
+		}
+
+		for _, s := range wanted.sizes {
+			text, _, _ := unstructured.NestedString(all[i], "resources", "limits", s.resource)
 			limit, _ := resource.ParseQuantity(text)
 
-			if container["name"] == s.container && s.of == "limits" && limit.Cmp(resource.MustParse(s.value)) > 0 {
+			if s.of == "limits" && s.value != unset && limit.Cmp(resource.MustParse(s.value)) > 0 {
 				return true
 			}
 		}

@@ -84,6 +84,7 @@ func scaling(a actions.Action) actions.Action {
 		},
 		Preview: previewScale,
 		Done:    func(r actions.Request) string { return "is scaled to " + r.Input },
+		Already: "already has this number of replicas",
 	})
 }
 
