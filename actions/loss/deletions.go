@@ -94,7 +94,7 @@ func describeReplacement(pod *corev1.Pod) string {
 
 // checkBudgets names the PDBs that cover a pod. Deleting ignores them; evicting does not.
 func (s *Survey) checkBudgets(ctx context.Context, c Change) (Result, error) {
-	if s.again {
+	if pod, ok := podOf(c); s.again || ok && Finished(pod) { // no PDB protects a finished pod
 		return Result{}, nil
 	}
 

@@ -52,6 +52,8 @@ func pressEverything(t *testing.T, c *testcluster.Cluster, unserved map[string]s
 		case "workloads.rightsize":
 			term.Command("rightsize pressing", "1 to change", "115Mi")
 			key = "a"
+		case "pods.prune":
+			key = "x"
 		case "objects.edit":
 			key = "e"
 		case "objects.create":
@@ -128,12 +130,14 @@ func prepareEveryAction(t *testing.T, c *testcluster.Cluster) {
 		{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"ui","namespace":"pressing","finalizers":["pressing.example/held"]},"data":{"mode":"light"}},
 		{"kind":"Pod","apiVersion":"v1","metadata":{"name":"bare","namespace":"pressing"},"spec":`+strings.Replace(pod, "POLICY", "Always", 1)+`},
 		{"kind":"Pod","apiVersion":"v1","metadata":{"name":"waiting","namespace":"pressing"},"spec":{"nodeSelector":{"no":"such"},`+strings.Replace(pod, "POLICY", "Always", 1)[1:]+`},
+		{"kind":"Pod","apiVersion":"v1","metadata":{"name":"finished","namespace":"pressing"},"spec":{"schedulerName":"none",`+never[1:]+`},
 		{"kind":"Deployment","apiVersion":"apps/v1","metadata":{"name":"web","namespace":"pressing"},"spec":{"replicas":0,"selector":{"matchLabels":{"app":"web"}},
 			"template":{"metadata":{"labels":{"app":"web"}},"spec":{"containers":[{"name":"app","image":"web:1"}]}}}},
 		{"kind":"Job","apiVersion":"batch/v1","metadata":{"name":"once","namespace":"pressing"},"spec":{"suspend":true,"template":{"spec":`+never+`}}},
 		{"kind":"CronJob","apiVersion":"batch/v1","metadata":{"name":"tick","namespace":"pressing"},"spec":{"schedule":"0 0 1 1 *","suspend":false,
 			"jobTemplate":{"spec":{"template":{"spec":`+never+`}}}}},
 		`+request("pressed-1")+`,`+request("pressed-2")+`]}`)
+	c.Kubectl(t, "patch", "pod/finished", "-n", "pressing", "--subresource=status", "-p", `{"status":{"phase":"Succeeded"}}`)
 	c.Kubectl(t, "wait", "--for=condition=Established", "crd/caches.pressing.example", "--timeout=30s")
 	c.Kubectl(t, "wait", "--for=jsonpath={.status.phase}=Bound", "pvc/disk", "-n", "pressing", "--timeout=60s")
 	c.Apply(t, `{"kind":"Cache","apiVersion":"pressing.example/v1","metadata":{"name":"some","namespace":"pressing"},"spec":{"replicas":2}}`)

@@ -318,7 +318,7 @@ func TaintList(ts []kinds.Taint) []string {
 func namespaceKind() Kind {
 	type N = *kinds.NamespaceRow
 	return Kind{
-		Resource: kinds.ResourceOf(kinds.Namespaces()), Short: []string{"ns", "namespace"}, Keys: logKeys(), Go: goToNamespace,
+		Resource: kinds.ResourceOf(kinds.Namespaces()), Short: []string{"ns", "namespace"}, Keys: append(logKeys(), pruneKey()), Go: goToNamespace,
 		Uses: &Uses{after: "phase", grouping: capacity.Namespaces, Of: func(string) watchers.UsageOf { return watchers.UsageOf{} }, row: func(r feed.Row) (string, string, allowance) {
 			return r.GetName(), "", allowance{}
 		}},

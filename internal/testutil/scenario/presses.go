@@ -17,6 +17,7 @@ var EveryPress = []Pressed{
 	{ID: "workloads.rollback", On: "deployments web", Field: "{.spec.template.spec.containers[0].image}", Want: "web:1"},
 	{ID: "workloads.scale", On: "deployments web", Input: "1", Field: "{.spec.replicas}", Want: "1"},
 	{ID: "workloads.rightsize", On: "deployments web", Field: "{.spec.template.spec.containers[0].resources.requests.memory}", Want: "115Mi"},
+	{ID: "workloads.resize", On: "deployments web", Input: "memory=256Mi/512Mi", Field: "{.spec.template.spec.containers[0].resources.limits.memory}", Want: "512Mi"},
 	{ID: "workloads.pause", On: "deployments web", Field: "{.spec.paused}", Want: "true"},
 	{ID: "workloads.resume", On: "deployments web", Field: "{.spec.paused}"},
 	{ID: "workloads.restart", On: "deployments web", Field: "{.spec.template.metadata.annotations}", Want: "restartedAt"},
@@ -37,6 +38,7 @@ var EveryPress = []Pressed{
 	{ID: "objects.edit", On: "configmaps ui", Field: "{.data.mode}", Want: "dark"},
 	{ID: "objects.create", On: "configmaps ui", Field: "{.metadata.name}", Want: "ui-copy"},
 	{ID: "pods.resize", On: "pods waiting", Input: "app cpu=20m", Field: "{.spec.containers[0].resources.requests.cpu}", Want: "20m"},
+	{ID: "pods.prune", On: "pods finished", Field: "{.metadata.uid}"},
 	{ID: "pods.kill", On: "pods bare", Field: "{.metadata.uid}"},
 	{ID: "objects.delete", On: "configmaps ui", Field: "{.metadata.uid}"},
 }

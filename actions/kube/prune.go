@@ -1,0 +1,132 @@
+package kube
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"fathom/actions"
+	"fathom/actions/loss"
+	"fathom/cluster"
+	"fathom/cluster/typed"
+	"fathom/internal/figure"
+)
+
+// PrunePods returns the action that deletes the targets from [FindFinishedPods]. Succeeded and Failed are terminal
+// phases, so the UID precondition also ensures that a pod is still finished.
+func PrunePods() actions.Action {
+	a := deletion(actions.Action{ID: "pods.prune", Title: "Delete finished pods", Resources: []string{"pods"}}, "")
+
+	a.Permission = func(t actions.Target) []actions.Permission {
+		t.Name = "" // one access review for the namespace, not one for each pod
+		return withReading("delete", t, "")
+	}
+	a.Preview = func(_ context.Context, _ *cluster.Cluster, t actions.Target, _ string) ([]string, error) {
+		return []string{t.String() + " will be deleted."}, nil
+	}
+	a.Loses = loss.OfDeletions(func(t actions.Target, live *unstructured.Unstructured, input string) loss.Change {
+		change, owner := describeDeletion(t, live, input), metav1.GetControllerOf(live)
+		change.Kept = owner == nil || isJob(owner) || owner.Kind == "ReplicaSet" // any other controller may run the pod again
+
+		return change
+	})
+
+	return a
+}
+
+// FinishedPods are the Succeeded and Failed pods of one namespace.
+type FinishedPods struct {
+	Targets []actions.Target // those to delete
+
+	namespace  string
+	failed     int   // of Targets
+	kept       int   // because their Job is not known to have finished
+	jobsUnread error // why the Jobs could not be listed
+}
+
+// FindFinishedPods reads which pods of a namespace can be deleted. It keeps those of unfinished Jobs: the Job controller
+// derives its backoff from them, and their logs explain the retries.
+func FindFinishedPods(ctx context.Context, c *cluster.Cluster, namespace string) (FinishedPods, error) {
+	found := FinishedPods{namespace: namespace}
+	if namespace == "" { // the client would list all of them
+		return found, actions.Refuse("finished pods are deleted in one namespace at a time")
+	}
+
+	k, err := actions.KubeOf(c)
+	if err != nil {
+		return found, err
+	}
+
+	list := func(ctx context.Context, options metav1.ListOptions) (*corev1.PodList, error) {
+		options.FieldSelector = "status.phase!=Running,status.phase!=Pending"
+		return typed.CoreV1(k).Pods(namespace).List(ctx, options)
+	}
+
+	var pods []*corev1.Pod
+	err = cluster.Each(ctx, list, func(pod *corev1.Pod) {
+		if loss.Finished(pod) && pod.DeletionTimestamp == nil && !loss.IsMirror(pod) {
+			pods = append(pods, pod)
+		}
+	})
+	if err != nil {
+		return found, err
+	}
+
+	// The Jobs are read after the pods, so one that is not listed has been deleted.
+	unfinished := sets.New[types.UID]()
+	found.jobsUnread = cluster.Each(ctx, typed.BatchV1(k).Jobs(namespace).List, func(job *batchv1.Job) {
+		if !slices.ContainsFunc(job.Status.Conditions, endsJob) {
+			unfinished.Insert(job.UID)
+		}
+	})
+
+	for _, pod := range pods {
+		if owner := metav1.GetControllerOf(pod); isJob(owner) && (found.jobsUnread != nil || unfinished.Has(owner.UID)) {
+			found.kept++
+			continue
+		}
+
+		if pod.Status.Phase == corev1.PodFailed {
+			found.failed++
+		}
+		found.Targets = append(found.Targets, actions.Target{
+			Kind: "Pod", Version: "v1", Resource: "pods",
+			Namespace: namespace, Name: pod.Name, UID: string(pod.UID), ResourceVersion: pod.ResourceVersion,
+		})
+	}
+
+	return found, nil
+}
+
+func isJob(owner *metav1.OwnerReference) bool {
+	return owner != nil && owner.Kind == "Job" && owner.APIVersion == batchv1.SchemeGroupVersion.String()
+}
+
+func endsJob(c batchv1.JobCondition) bool {
+	return (c.Type == batchv1.JobComplete || c.Type == batchv1.JobFailed) && c.Status == corev1.ConditionTrue
+}
+
+// Summary says what will be deleted and what is kept. It is untrusted text.
+func (f FinishedPods) Summary() string {
+	text := "No finished pods to delete in namespace " + f.namespace + "."
+	if n := len(f.Targets); n > 0 {
+		text = fmt.Sprintf("%s in namespace %s will be deleted, with all logs: %d Succeeded, %d Failed. Filters and marks do not limit this.",
+			figure.Plural(n, "finished pod"), f.namespace, n-f.failed, f.failed)
+	}
+
+	switch kept := figure.Plural(f.kept, "pod"); {
+	case f.kept == 0:
+		return text
+	case f.jobsUnread != nil:
+		return fmt.Sprintf("%s Keeping %s whose Job could not be read: %s", text, kept, cluster.Explain(f.jobsUnread))
+	default:
+		return fmt.Sprintf("%s Keeping %s whose Job has not finished.", text, kept)
+	}
+}
