@@ -9,8 +9,6 @@ import (
 	"strings"
 	"time"
 
-	apiresource "k8s.io/apimachinery/pkg/api/resource"
-
 	"fathom/cluster"
 	"fathom/internal/figure"
 	"fathom/theme"
@@ -69,6 +67,7 @@ func tableColumns(defs []feed.TableColumn) []list.Column {
 			cols = append(cols, list.Data(key, AgeColumn().Value))
 			continue
 		}
+		order := list.TextOrder(d.Name)
 		c := list.Column{Title: strings.ToUpper(d.Name), Key: key, Priority: 3 + int(d.Priority), Wide: d.Priority > 0, Width: 14, Max: 48,
 			Cell: func(r feed.Row, _ time.Time) (string, theme.Style) {
 				v := get(r)
@@ -78,7 +77,7 @@ func tableColumns(defs []feed.TableColumn) []list.Column {
 				return views.CellText(v), theme.Default
 			},
 			Value:   get,
-			Compare: func(a, b feed.Row) int { return compareCells(get(a), get(b)) },
+			SortKey: func(r feed.Row) feed.SortKey { return order(views.CellText(get(r))) },
 		}
 		if slices.Contains([]string{"status", "phase", "state"}, strings.ToLower(d.Name)) {
 			c.Priority = 0
@@ -128,7 +127,7 @@ func dateColumn(c list.Column, get func(feed.Row) any) list.Column {
 			return v
 		}
 	}
-	c.SortKey, c.Compare = func(r feed.Row) feed.SortKey { return list.NewestFirst(at(r)) }, nil
+	c.SortKey = func(r feed.Row) feed.SortKey { return list.NewestFirst(at(r)) }
 	return c
 }
 
@@ -155,34 +154,4 @@ func ageBeside(own []list.Column) list.Column {
 		return list.Data(c.Key, c.Value)
 	}
 	return c
-}
-
-// compareCells compares ages and quantities by their value: 76m before 7h16m before 7d1h, 500m before 2 before 10Gi. Other texts are
-// last.
-func compareCells(a, b any) int {
-	ta, tb := views.CellText(a), views.CellText(b)
-	ma, oka := measure(ta)
-	mb, okb := measure(tb)
-	switch {
-	case oka && okb:
-		return cmp.Or(cmp.Compare(ma, mb), cmp.Compare(ta, tb))
-	case oka:
-		return -1
-	case okb:
-		return 1
-	}
-	return cmp.Compare(ta, tb)
-}
-
-// measure returns the number by which an age or a quantity is sorted. 500m can be 500 minutes or half a unit. To give it one position in
-// every column, 1 equals 1000 minutes.
-func measure(s string) (float64, bool) {
-	if s == "" || s[0] > '9' { // as in most texts
-		return 0, false
-	}
-	if age, ok := figure.ParseAge(s); ok {
-		return age.Minutes() / 1000, true
-	}
-	q, err := apiresource.ParseQuantity(s)
-	return q.AsApproximateFloat64(), err == nil
 }

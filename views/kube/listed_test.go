@@ -150,9 +150,18 @@ func TestPrintWaitsForTheFilter(t *testing.T) {
 
 // Quantities and ages in the columns of custom resources are sorted by their value, and any mixture has a consistent order.
 func TestCellsSortByWhatTheyMeasure(t *testing.T) {
+	column := tableColumns([]feed.TableColumn{{Name: "Value", Type: "string"}})[0]
+	keyOf := func(cell string) feed.SortKey {
+		row := &watchers.TableRow{}
+		row.Cells = append(row.Cells, cell)
+		return column.SortKey(row)
+	}
+	compareCells := func(a, b string) int { return keyOf(a).Compare(keyOf(b)) }
+
 	for _, want := range [][]string{
 		{"0", "250m", "500m", "1", "1500m", "2", "10", "10k", "900Mi", "1Gi", "10Gi", "1Ti", "", "<none>", "n/a"},
 		{"45s", "5m30s", "76m", "7h16m", "7d1h", "2y30d", "Unknown"},
+		{"10.0.9.3", "10.0.9.20", "10.0.10.2", "<none>"},
 	} {
 		got := slices.Clone(want)
 		slices.Reverse(got)

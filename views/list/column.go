@@ -95,15 +95,15 @@ func (c *Column) compare(a, b feed.Row, now time.Time) int {
 func (c *Column) timed() bool { return c.Rank != nil || c.SortKey == nil && c.Compare == nil }
 
 // sortKey is what a row is sorted by, unless the column has its own Compare.
-func (c *Column) sortKey(r feed.Row, now time.Time) (k feed.SortKey) {
+func (c *Column) sortKey(r feed.Row, now time.Time) feed.SortKey {
 	if c.SortKey != nil {
 		return c.SortKey(r)
 	}
+	text, _ := c.Cell(r, now)
 	if c.Rank != nil {
-		k.Number = int64(c.Rank(r, now))
+		return feed.SortKey{Number: int64(c.Rank(r, now)), Text: text}
 	}
-	k.Text, _ = c.Cell(r, now)
-	return k
+	return TextOrder(c.Title)(text)
 }
 
 // unit returns what the column's values count for one of what people write: 1000 for cores, as the values are in millicores.
@@ -142,10 +142,10 @@ func Of[R feed.Row, V any](f func(R) V) func(feed.Row) V {
 
 // Word returns a column of plain text.
 func Word[R feed.Row](title, key string, f func(R) string) Column {
-	text := Of(f)
+	text, order := Of(f), TextOrder(title)
 	return Column{Title: title, Key: key, Width: 12, Priority: 3,
 		Cell:    func(r feed.Row, _ time.Time) (string, theme.Style) { return text(r), theme.Default },
-		SortKey: func(r feed.Row) feed.SortKey { return feed.SortKey{Text: text(r)} },
+		SortKey: func(r feed.Row) feed.SortKey { return order(text(r)) },
 	}
 }
 
@@ -157,9 +157,10 @@ func Styled[R feed.Row](title, key string, f func(R) (string, theme.Style)) Colu
 		}
 		return "", theme.Default
 	}
+	order := TextOrder(title)
 	return Column{Title: title, Key: key, Width: 12, Priority: 1, Cell: cell, SortKey: func(r feed.Row) feed.SortKey {
 		text, st := cell(r, time.Time{})
-		return feed.SortKey{Number: int64(-Severity(st)), Text: text}
+		return rankedKey(-Severity(st), order(text))
 	}}
 }
 

@@ -1,7 +1,6 @@
 package list
 
 import (
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -164,6 +163,7 @@ func fieldColumn(c settings.Column) Column {
 	if c.Label != "" {
 		width = 14
 	}
+	order := TextOrder(strings.ToUpper(c.Title))
 	return Column{Title: strings.ToUpper(c.Title), Key: views.LowerCamel(c.Title), Width: width, Max: 60,
 		Cell: func(r feed.Row, now time.Time) (string, theme.Style) {
 			s := text(r)
@@ -187,10 +187,7 @@ func fieldColumn(c settings.Column) Column {
 			if t, err := time.Parse(time.RFC3339, s); err == nil {
 				return NewestFirst(t)
 			}
-			if n, ok := quantity(s); ok {
-				return feed.SortKey{Number: int64(max(math.MinInt64/2, min(math.MaxInt64/2, n*1000)))}
-			}
-			return feed.SortKey{Number: math.MaxInt64, Text: s} // after the numbers
+			return order(s)
 		},
 	}
 }

@@ -1,11 +1,9 @@
 package list
 
 import (
-	"math"
 	"slices"
 	"time"
 
-	"fathom/internal/figure"
 	"fathom/theme"
 	"fathom/watchers/feed"
 )
@@ -142,11 +140,11 @@ func (p partColumns) setOrder(merged *Column) {
 	switch compare := p.first.Compare; {
 	case compare == nil:
 	case p.told:
-		cell := merged.Cell
+		cell, order := merged.Cell, TextOrder(merged.Title)
 		merged.Compare = nil
 		merged.SortKey = func(r feed.Row) feed.SortKey {
 			text, _ := cell(r, time.Time{})
-			return sortKeyOfText(text)
+			return order(text)
 		}
 	default:
 		merged.Compare = func(a, b feed.Row) int { return compare(a.(*MergedRow).Row, b.(*MergedRow).Row) }
@@ -169,16 +167,4 @@ func (p partColumns) now() (Column, uint64) {
 	}
 
 	return fixed.column(), changes
-}
-
-// sortKeyOfText sorts quantities and ages by their value, before other texts.
-func sortKeyOfText(text string) feed.SortKey {
-	if age, ok := figure.ParseAge(text); ok { // as in a single list, 1000m is 1 of either
-		return feed.SortKey{Number: int64(age.Minutes() * 1000), Text: text}
-	}
-	if n, ok := quantity(text); ok {
-		return feed.SortKey{Number: int64(max(math.MinInt64/2, min(math.MaxInt64/2, n*1e6))), Text: text}
-	}
-
-	return feed.SortKey{Number: math.MaxInt64, Text: text}
 }
