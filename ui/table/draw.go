@@ -64,8 +64,12 @@ func (t *Table) drawHeader(a draw.Area) {
 	g := t.th.Glyphs()
 	for _, p := range t.places {
 		c := &t.cols[p.col]
+		title := c.title
+		if p.brief {
+			title = safe.String(c.Brief)
+		}
 		if p.col != t.sortCol {
-			a.TextAligned(p.x, 0, p.w, c.Align, theme.Header, c.title)
+			a.TextAligned(p.x, 0, p.w, c.Align, theme.Header, title)
 			continue
 		}
 		arrow := g.SortAsc
@@ -76,7 +80,7 @@ func (t *Table) drawHeader(a draw.Area) {
 		if c.Align == draw.Right {
 			end = p.x + p.w
 		}
-		a.TextAligned(p.x, 0, p.w, c.Align, theme.Header|theme.Under, c.title)
+		a.TextAligned(p.x, 0, p.w, c.Align, theme.Header|theme.Under, title)
 		a.Glyph(end, 0, theme.Header, arrow) // in the gap between columns, so that sorting does not move them
 	}
 	if t.hscroll > 0 {
@@ -108,6 +112,8 @@ func (t *Table) drawRow(a draw.Area, r, y int, focused bool) {
 		}
 		c, text := &t.cols[p.col], cell.Text
 		switch {
+		case p.brief:
+			text = firstWord(text)
 		case c.Kinds && text.Width() > p.w:
 			text = shortenKindAndName(text, t.others(r, p.col), p.w)
 		case c.Names && text.Width() > p.w:

@@ -10,7 +10,7 @@ const (
 	gap    = 2 // between columns
 	margin = 2 // at the right, for the scrollbar
 
-	maxSqueeze = 8 // cells that other columns give up for one that squeezes
+	maxSqueeze = 8 // cells that other columns give up for one with a brief form
 
 	unbounded = 1 << 20
 
@@ -19,8 +19,9 @@ const (
 
 // place is the position of a column on the screen.
 type place struct {
-	col  int
-	x, w int
+	col   int
+	x, w  int
+	brief bool // see [Column.Brief]
 }
 
 // major reports whether a column holds names or long texts, which are shortened only when no minor column is left.
@@ -137,13 +138,16 @@ func (t *Table) layout(avail int) {
 	if !t.more {
 		t.hscroll = 0 // everything is visible, so there is nothing to scroll to
 	}
+	between := gap
 	if t.hscroll > 0 {
 		t.slide(avail)
+	} else {
+		between = t.reclaimPadding()
 	}
 	x := gutter
 	for i := range t.places {
 		t.places[i].x = x
-		x += t.places[i].w + gap
+		x += t.places[i].w + between
 	}
 }
 
@@ -175,7 +179,7 @@ func (t *Table) fit(avail int) {
 			}
 			continue
 		}
-		if drop < 0 || t.cols[t.places[drop].col].Squeezes && need-avail <= maxSqueeze {
+		if drop < 0 || t.cols[t.places[drop].col].Brief != "" && need-avail <= maxSqueeze {
 			t.squeeze(t.places, avail)
 			return
 		}

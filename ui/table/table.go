@@ -56,8 +56,9 @@ type Column struct {
 	// Priority determines which columns are dropped if the area is too narrow: those with the largest number first,
 	// from the right. Columns with priority 0 are never dropped, and stay visible when the table is scrolled sideways.
 	Priority int
-	// Squeezes shortens the widest columns below their minimum if this one nearly fits, rather than drop it.
-	Squeezes bool
+	// Brief is a title of up to four cells. Where names need the room, the column gets it, and shows only the first word of
+	// its cells. Such a column is not dropped if it nearly fits.
+	Brief string
 }
 
 // Table is a virtual table. It is not safe for concurrent use. Create one with [New].

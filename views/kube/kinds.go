@@ -117,7 +117,7 @@ func ClassGlyph(th *theme.Theme, c kinds.PodClass) rune {
 func podKind() Kind {
 	type P = *kinds.PodRow
 	restarts := list.Number("RESTARTS", "restarts", func(p P) int64 { return int64(p.Restarts) }).WithWidth(9)
-	restarts.Squeezes = true
+	restarts.Brief = "RST"
 	restarts.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 		p, ok := r.(P)
 		if !ok || p.Restarts == 0 {

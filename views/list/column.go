@@ -29,8 +29,8 @@ type Column struct {
 	names, ends     bool // as in [table.Column]
 	kinds           bool // its names are KIND/NAME
 	Priority        int  // columns with a higher number are dropped first in a narrow pane; 0 is never dropped
-	// Squeezes is as in [table.Column].
-	Squeezes bool
+	// Brief is as in [table.Column].
+	Brief    string
 	Wide     bool // only in the wide layout and in print -o wide
 	beside   bool // the pane shows it next to the rows, so on screen only the wide layout has this column
 	Data     bool // only in JSON and YAML
@@ -77,7 +77,7 @@ type Column struct {
 func SetColumns(t *table.Table, cols []Column) {
 	tc := make([]table.Column, len(cols))
 	for i, c := range cols {
-		tc[i] = table.Column{Title: c.heading(), Width: c.Width, Min: c.Min, Squeezes: c.Squeezes, Max: c.Max, Flex: c.flex, Align: c.Align, Names: c.names, Kinds: c.kinds, Judged: c.judged, Priority: c.Priority,
+		tc[i] = table.Column{Title: c.heading(), Width: c.Width, Min: c.Min, Brief: c.Brief, Max: c.Max, Flex: c.flex, Align: c.Align, Names: c.names, Kinds: c.kinds, Judged: c.judged, Priority: c.Priority,
 			Ends: c.ends}
 	}
 	t.SetColumns(tc)

@@ -42,6 +42,6 @@ func TestPodsOfAllNamespacesIn80Columns(t *testing.T) {
 	}
 
 	header, rows, _ := strings.Cut(frame, "\n")
-	testviews.MustSay(t, header, "NAMESPACE", "READY", "STATUS", "RESTARTS", "AGE")
+	testviews.MustSay(t, header, "NAMESPACE", "READY", "STATUS", "RST", "AGE")
 	testviews.MustSay(t, rows, "CrashLoopBackOff")
 }
