@@ -80,7 +80,10 @@ func Grid(a draw.Area, th *theme.Theme, graphs []Graph, columns int) {
 func (g Graph) Draw(a draw.Area, th *theme.Theme) {
 	top, h := 0, a.H()
 	if len(g.Title) > 0 {
-		a.Spans(0, 0, a.W(), g.Title)
+		end := a.Spans(0, 0, a.W(), g.Title)
+		if h == 1 && g.Flat() {
+			a.Text(end+1, 0, theme.Dim, g.flatRemark())
+		}
 		top, h = 1, h-1
 	}
 	times := h >= 3

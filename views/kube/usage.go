@@ -258,6 +258,8 @@ func (m *Meter) beside(cols []list.Column, th *theme.Theme) []list.Column {
 type metered struct {
 	*list.Pane
 	uses *Meter // nil: they have none
+
+	graphsFlat bool // those below the nodes, when they were last drawn
 }
 
 // Open implements Pane.

@@ -50,6 +50,7 @@ func (m *Meter) withBar(c list.Column, th *theme.Theme) list.Column {
 
 // The height of the graphs below the nodes.
 const (
+	flatGraphsH  = 2 // the rule and the titles
 	leastGraphsH = 8
 	mostGraphsH  = 20
 )
@@ -60,7 +61,12 @@ func (p *metered) Height() int {
 		return p.Pane.Height()
 	}
 
-	return p.HeightWith(leastGraphsH + 2) // a blank line above and below
+	h := leastGraphsH
+	if p.graphsFlat {
+		h = flatGraphsH
+	}
+
+	return p.HeightWith(h + 2) // a blank line above and below
 }
 
 // Draw implements Pane. The room below a few nodes has the graphs of their sum.
@@ -78,10 +84,19 @@ func (p *metered) Draw(a draw.Area, focused bool) {
 
 	y := p.Shown.Len() + 2
 	h := min(a.H()-y-list.WholeLines(a.H())-1, mostGraphsH)
-	if h < leastGraphsH {
+	if h < flatGraphsH {
 		return
 	}
-	if graphs := p.totalGraphs(); graphs != nil {
+
+	graphs := p.totalGraphs()
+	_, plotted := chart.SplitFlat(graphs)
+
+	// A user who has chosen a range has asked for the plots.
+	if p.graphsFlat = graphs != nil && len(plotted) == 0 && p.Env.GraphSpan() == 0; p.graphsFlat {
+		h = flatGraphsH
+	}
+
+	if p.graphsFlat || graphs != nil && h >= leastGraphsH {
 		a = a.Sub(draw.Rect{X: 2, Y: y, W: a.W() - 4, H: h})
 		list.Rule(a, p.Env.Theme, 0, safe.Lit("all nodes"), safe.Text{})
 		chart.Grid(a.Sub(draw.Rect{Y: 1, W: a.W(), H: h - 1}), p.Env.Theme, graphs, len(graphs))

@@ -43,7 +43,15 @@ func TestNodesWithBars(t *testing.T) {
 	until(t, "usage", func() bool { p.Sync(); return p.uses.Now.Gen > 0 })
 	testviews.MustSay(t, frameOf(p, 78, 20), "███░ 75%", "██░░ 50%")
 	testviews.MustSay(t, frameOf(p, 198, 36), "████████████░░░░ 75%", "all nodes", "CPU 4, 50% of allocatable", "37% of allocatable")
-	testviews.MustSay(t, frameOf(p, 198, p.Height()), "all nodes", "8│╌", "allocatable", "16Gi│╌", "allocatable")
+	testviews.MustSay(t, frameOf(p, 198, p.Height()), "all nodes", "50% of allocatable (flat)", "37% of allocatable (flat)")
+	if p.Height() >= p.HeightWith(leastGraphsH) {
+		t.Errorf("flat graphs keep their room: the pane has %d lines", p.Height())
+	}
+	for i, want := range []string{"8", "16Gi"} {
+		if g := p.totalGraphs()[i]; g.Marks[0].Name != "allocatable" || g.Format(g.Marks[0].Value) != want {
+			t.Errorf("marks %+v, want allocatable at %s", g.Marks, want)
+		}
+	}
 	if out := p.Printed(false); out.Rows[0][slices.Index(out.Titles, "%CPU/A")] != "75%" {
 		t.Errorf("printed: %q", out.Rows[0])
 	}

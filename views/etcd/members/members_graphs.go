@@ -170,14 +170,22 @@ func (p *members) drawGraphs(a draw.Area, m *etcd.MemberRow, now time.Time) int 
 	if columns == 0 {
 		return 0
 	}
-	rows := (len(graphs) + columns - 1) / columns
-	h := min(max(a.H()-allFacts, 1+rows*leastH), 1+rows*mostH)
+	rowsOf := func(some []chart.Graph) int { return (len(some) + columns - 1) / columns }
+
+	flat, plotted := chart.SplitFlat(graphs)
+	if rowsOf(plotted) == rowsOf(graphs) { // the flat ones would only leave holes
+		flat, plotted = nil, graphs
+	}
+
+	top, rows := 1+rowsOf(flat), rowsOf(plotted)
+	h := min(max(a.H()-allFacts, top+rows*leastH), top+rows*mostH)
 	if a.H()-h < leastFacts {
 		return 0
 	}
 	a = a.Sub(draw.Rect{Y: a.H() - h, W: a.W(), H: h})
 	list.Rule(a, p.Env.Theme, 0, safe.Sprintf("%s over time", m.GetName()), safe.Text{})
-	chart.Grid(a.Sub(draw.Rect{X: 2, Y: 1, W: a.W() - 3, H: h - 1}), p.Env.Theme, graphs, columns)
+	chart.Grid(a.Sub(draw.Rect{X: 2, Y: 1, W: a.W() - 3, H: top - 1}), p.Env.Theme, flat, columns)
+	chart.Grid(a.Sub(draw.Rect{X: 2, Y: top, W: a.W() - 3, H: h - top}), p.Env.Theme, plotted, min(columns, len(plotted)))
 	return h
 }
 

@@ -8,7 +8,7 @@ import (
 	"fathom/views/list"
 )
 
-// The sizes from which the parts above the rows are drawn.
+// The sizes from which the parts around the rows are drawn.
 const (
 	leastForHeadline = 7
 	leastForGraphs   = 18
@@ -37,15 +37,26 @@ func (p *sectionPane) drawAbove(a draw.Area) int {
 	list.Sentence(inner, used, y-used, theme.Dim, p.shown.facts)
 	p.drawSections(a, y)
 
-	if y++; a.H() >= leastForGraphs {
-		height := min(max(5, a.H()/4), 12)
-		if graphs := p.shown.graphs[:min(len(p.shown.graphs), inner.W()/graphWidth)]; len(graphs) > 0 {
-			chart.Grid(inner.Sub(draw.Rect{Y: y, W: inner.W(), H: height}), p.Env.Theme, graphs, len(graphs))
-		}
-		y += height
+	return y + 1
+}
+
+// Draw implements pane.Pane. The graphs are below the rows, which therefore stay in place when a flat graph starts to move.
+func (p *sectionPane) Draw(a draw.Area, focused bool) {
+	width := max(0, a.W()-3)
+	graphs := p.shown.graphs[:min(len(p.shown.graphs), width/graphWidth)]
+	if a.H() < leastForGraphs || len(graphs) == 0 {
+		p.Pane.Draw(a, focused)
+		return
 	}
 
-	return y
+	height := min(max(5, a.H()/4), 12)
+	if _, plotted := chart.SplitFlat(graphs); len(plotted) == 0 {
+		height = 1
+	}
+
+	top := a.H() - height
+	p.Pane.Draw(a.Sub(draw.Rect{W: a.W(), H: top}), focused)
+	chart.Grid(a.Sub(draw.Rect{X: 2, Y: top, W: width, H: height}), p.Env.Theme, graphs, len(graphs))
 }
 
 func (p *sectionPane) drawSections(a draw.Area, y int) {

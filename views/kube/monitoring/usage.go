@@ -231,6 +231,6 @@ func (p *usageGraphs) Draw(a draw.Area, _ bool) {
 		a.Text(0, 0, theme.Dim, safe.Lit("loading…"))
 	default:
 		step := p.Answer.Rows[0].(*usageStep)
-		chart.Grid(a, p.Env.Theme, kube.HistoryGraphs(p.Env, *step.history, step.bounds...), 1)
+		chart.Stack(a, p.Env.Theme, kube.HistoryGraphs(p.Env, *step.history, step.bounds...))
 	}
 }
