@@ -2,6 +2,7 @@ package ui
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"fathom/internal/figure"
@@ -50,12 +51,26 @@ func (m *Model) drawHeader(a draw.Area) {
 
 // namespaceKeys says which namespaces the keys 1 to 9 select. If room is short, those that every cluster has are left out.
 func (m *Model) namespaceKeys(room int) []draw.Span {
+	if t := m.terminalPane(); t != nil && t.Typing() && !m.left { // its program receives the digits
+		return nil
+	}
+
 	favourites := m.source().Memory.Favourites()
 	shown := make([][]draw.Span, len(favourites))
 
+	// A pane, a hotkey or the user's own binding may have taken a digit.
+	scopes, extras := m.scopes(), m.extras()
+	selects := func(digit int) bool {
+		key := strconv.Itoa(digit)
+		b, _ := m.o.Keys.Lookup(scopes, key)
+		isTaken := slices.ContainsFunc(extras, func(e pane.Extra) bool { return e.Key == key })
+
+		return string(b.Intent) == favourite+key && !isTaken
+	}
+
 	for _, builtIn := range []bool{false, true} {
 		for i, ns := range favourites {
-			if ns == "" || builtIn != (ns == "default" || strings.HasPrefix(ns, "kube-")) {
+			if ns == "" || builtIn != (ns == "default" || strings.HasPrefix(ns, "kube-")) || !selects(i+1) {
 				continue
 			}
 

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"fathom/internal/config/remember"
+	"fathom/keymap"
+	"fathom/theme"
 	"fathom/ui/draw"
 )
 
@@ -12,7 +14,7 @@ func TestHeaderNamesTheNamespaceKeys(t *testing.T) {
 	memory := &remember.Memory{}
 	memory.Favour("default")
 	memory.Favour("shop")
-	m := New(Options{Memory: memory})
+	m := New(Options{Memory: memory, Keys: podKeys(t)})
 	for room, want := range map[int]string{40: "  1 default  2 shop", 18: "  2 shop", 5: ""} {
 		got := ""
 		for _, s := range m.namespaceKeys(room) {
@@ -22,4 +24,22 @@ func TestHeaderNamesTheNamespaceKeys(t *testing.T) {
 			t.Errorf("in %d cells: %q, want %q", room, got, want)
 		}
 	}
+}
+
+func TestHeaderOmitsDigitsThatThePaneOverrides(t *testing.T) {
+	s := newScreen(t, 120, 24, theme.Options{})
+	s.shared.Memory = &remember.Memory{}
+	s.shared.Memory.Favour("default")
+	s.shared.Memory.Favour("data")
+
+	since := keymap.Binding{Scope: keymap.On("pods"), Keys: []string{"1"}, Intent: "logs.since", Help: "1m", Group: "Logs", Instead: true}
+	keys, err := keymap.New(append(Keys(), since))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	s.o.Keys = keys
+	s.press("ctrl+l")
+	s.mustShow(t, "2 data")
+	s.mustNotShow(t, "1 default")
 }
