@@ -112,14 +112,15 @@ func drawHint(a draw.Area, x int, key, help string) (next int) {
 	return a.Text(x+1, 0, theme.Dim, safe.String(help)) + hintGap
 }
 
+// restoreIntent is the only change that can be made from a saved state.
+const restoreIntent = "objects.restore"
+
 // usableHints returns the keys for the footer, the most useful first.
 func (m *Model) usableHints(scopes []keymap.Scope) []keymap.Binding {
-	const restore = "objects.restore" // the only change that can be made from a saved state
-
 	var suggested []keymap.Intent
 	saved := m.focused().shown.Present != nil
 	if saved {
-		suggested = append(suggested, restore)
+		suggested = append(suggested, restoreIntent)
 	} else if s, ok := m.pane().(pane.Suggester); ok {
 		suggested = append(suggested, s.Suggests())
 	}
@@ -139,6 +140,13 @@ func (m *Model) usableHints(scopes []keymap.Scope) []keymap.Binding {
 		everyday = everydayPodHints
 	}
 	moveToFront(hints, slices.Concat(m.timeHints(), m.paneHints(), suggested, everyday))
+
+	return m.usableKeys(hints)
+}
+
+// usableKeys removes the keys that would do nothing now.
+func (m *Model) usableKeys(hints []keymap.Binding) []keymap.Binding {
+	saved := m.focused().shown.Present != nil
 	if rows, ok := m.pane().(pane.Rows); ok && !rows.HasSelectedRow() {
 		hints = slices.DeleteFunc(hints, needsRow)
 	}
@@ -149,7 +157,7 @@ func (m *Model) usableHints(scopes []keymap.Scope) []keymap.Binding {
 	source, _ := m.focused().shown.Opener.(pane.KeyChecker)
 
 	return slices.DeleteFunc(hints, func(b keymap.Binding) bool {
-		refused := b.Refused() && (readOnly || saved && b.Intent != restore)
+		refused := b.Refused() && (readOnly || saved && b.Intent != restoreIntent)
 		unusable := source != nil && !source.CanDo(b.Intent)
 		return refused || unusable || b.Intent == previewIntent && !previews || idler != nil && idler.Idle(b.Intent)
 	})

@@ -27,7 +27,7 @@ const helpColumn = 58
 func newHelp(m *Model) *helpOverlay {
 	h := &helpOverlay{}
 	if p := m.pane(); p != nil {
-		h.addCaveat(p.Title().Caveat.Text)
+		h.addCaveat(p.Title().Caveat.Text, helpColumn-helpGap)
 	}
 	for _, g := range m.o.Keys.Help(m.scopes()) {
 		h.begin(g.Title)
@@ -58,13 +58,13 @@ func newHelp(m *Model) *helpOverlay {
 	return h
 }
 
-func (h *helpOverlay) addCaveat(text string) {
+func (h *helpOverlay) addCaveat(text string, width int) {
 	if text == "" {
 		return
 	}
 
 	h.begin("About this view")
-	for _, line := range draw.Wrap(text, helpColumn-helpGap) {
+	for _, line := range draw.Wrap(text, width) {
 		h.rows = append(h.rows, []draw.Span{{Text: line}})
 	}
 }
@@ -141,6 +141,8 @@ func (h *helpOverlay) key(m *Model, k tea.KeyPressMsg) tea.Cmd {
 	switch k.String() {
 	case "esc", "q", "?", "enter":
 		m.overlay = nil
+	case "tab":
+		return m.help()
 	default:
 		b, _ := m.o.Keys.Lookup([]keymap.Scope{keymap.Scroll, keymap.Global}, k.String())
 		if b.Intent == "global.command" { // whoever reads of a view wants to open it

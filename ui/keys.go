@@ -309,7 +309,7 @@ func (m *Model) tryQuit() tea.Cmd {
 }
 
 func (m *Model) help() tea.Cmd {
-	m.overlay = newHelp(m)
+	m.overlay = newHelpSummary(m)
 	return nil
 }
 

@@ -26,7 +26,7 @@ func TestGoldenFrames(t *testing.T) {
 				"pods":    func(*screen) {},
 				"split":   func(s *screen) { s.press("|", "tab", "j", "j") },
 				"palette": func(s *screen) { s.press("ctrl+a") },
-				"help":    func(s *screen) { s.press("?") },
+				"help":    func(s *screen) { s.press("?", "tab") },
 				"dialog":  func(s *screen) { s.press("ctrl+d"); s.wait(time.Second); s.typed("ye") },
 			}
 			for scene, play := range scenes {
@@ -144,7 +144,7 @@ func TestStatesAreDrawnInTheCorner(t *testing.T) {
 // The help says if there is more to scroll to, and uses the additional room when the screen grows.
 func TestHelpIsWhole(t *testing.T) {
 	s := newScreen(t, 80, 24, theme.Options{})
-	s.press("?")
+	s.press("?", "tab")
 	s.mustShow(t, "lines, arrows scroll", "/ searches", "logs of the previous run")
 	s.mustNotShow(t, ":overview")
 	s.press("G")

@@ -118,7 +118,7 @@ func TestEmbeddedDemoTour(t *testing.T) {
 	u.press(":helm\r", `cart .*sample data`)
 
 	u.press(":pods data /postgres-1\r", `postgres-1 .*Running`)
-	u.press("?", `YAML, describe, history`) // plugins are listed beside these
+	u.press("?\t", `YAML, describe, history`) // plugins are listed beside these
 	u.press("\x1b", `postgres-1 .*Running`)
 	u.press("\x04", "make demo")
 	u.press("l", `UTC \[\d+\]`)
