@@ -78,7 +78,22 @@ func (e *explainer) summarize(r rejection) string {
 		return name + ": " + cmp.Or(e.describeShortage(corev1.ResourceName(name)), "insufficient")
 	}
 
+	// The scheduler checks taints before selectors, so its count includes nodes that the pod does not select.
+	if strings.Contains(r.reason, "taint") {
+		switch taints := e.blockingTaints(e.selected); {
+		case len(taints) == 1:
+			return "untolerated taint " + taints[0]
+		case len(taints) > 1:
+			return "untolerated taints " + figure.Some(taints, 2)
+		}
+	}
+
 	return figure.Plural(r.nodes, "node") + " " + e.describe(r.reason)
+}
+
+// CountsNodes reports whether the message of FailedScheduling is about n nodes. A list of that many is then taken as complete.
+func CountsNodes(message string, n int) bool {
+	return strings.HasPrefix(message, fmt.Sprintf("0/%d nodes are available", n))
 }
 
 // HasSeveralReasons reports whether the message of FailedScheduling has more than one reason.
@@ -238,20 +253,25 @@ func (e *explainer) untolerated(n Candidate) (taints []corev1.Taint) {
 	return taints
 }
 
+// blockingTaints returns the first untolerated taint of each node that is not cordoned.
+func (e *explainer) blockingTaints(nodes []Candidate) []string {
+	var found []string
+	for _, n := range nodes {
+		if taints := e.untolerated(n); len(taints) > 0 && !n.Spec.Unschedulable && !slices.Contains(found, taints[0].ToString()) {
+			found = append(found, taints[0].ToString())
+		}
+	}
+
+	return found
+}
+
 // describeTaints looks at the nodes, because newer schedulers do not name the taint. Those that the pod selects come first.
 func (e *explainer) describeTaints(reason string) string {
 	if named := namedTaint.FindStringSubmatch(reason); named != nil {
 		return "taint " + strings.TrimSuffix(named[1]+"="+named[2], "=")
 	}
 
-	var found []string
-	for _, n := range slices.Concat(e.selected, e.all) {
-		if taints := e.untolerated(n); len(taints) > 0 && !n.Spec.Unschedulable && !slices.Contains(found, taints[0].ToString()) {
-			found = append(found, taints[0].ToString())
-		}
-	}
-
-	switch len(found) {
+	switch found := e.blockingTaints(slices.Concat(e.selected, e.all)); len(found) {
 	case 0:
 		return "taints"
 	case 1:

@@ -91,7 +91,7 @@ func (v *Vitals) Spans(th *theme.Theme) []draw.Span {
 		sayReady("nodes", counts.ready, counts.nodes)
 	}
 	if pods := counts.pods; known(watchers.Key{GVR: kinds.Pods(), Namespace: v.namespace}) {
-		sayReady("active pods", pods.ByClass[kinds.PodRunning], pods.Total-pods.Failed-pods.ByClass[kinds.PodCompleted])
+		sayReady("active pods", pods.ByClass[kinds.PodRunning], pods.Active())
 	}
 	if all := counts.allocatable; all.MilliCPU > 0 && all.Memory > 0 {
 		cpu, memory := counts.requested.MilliCPU*100/all.MilliCPU, counts.requested.Memory*100/all.Memory

@@ -89,7 +89,7 @@ func flat(p *Placement) []string {
 	for _, z := range p.Zones {
 		out = append(out, fmt.Sprintf("zone %s %+v %+v", z.Name, z.Requested, z.Allocatable))
 		for _, n := range z.Nodes {
-			s := fmt.Sprintf("node %s %v %v %+v", n.Node.Name, n.Missing, n.Classes, n.Requested)
+			s := fmt.Sprintf("node %s %v %v %+v", n.Node.Name, n.Missing, n.Counts, n.Requested)
 			for _, q := range n.Pods {
 				s += fmt.Sprint(" ", q.Name, q.Class)
 			}

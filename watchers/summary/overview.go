@@ -34,13 +34,6 @@ type Share struct {
 	Requested kinds.Amount
 }
 
-// PodCounts counts pods by class.
-type PodCounts struct {
-	Total   int
-	Failed  int // they have ended, so they are in no class
-	ByClass [kinds.PodUnknown + 1]int
-}
-
 // WarningGroup combines the warning events with the same reason and object.
 type WarningGroup struct {
 	Reason, Kind, Namespace, Object string

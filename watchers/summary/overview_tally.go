@@ -14,13 +14,12 @@ import (
 type podTally struct {
 	byNamespace bool // shares are those of namespaces, not of workloads
 
-	total, failed int
-	byClass       [kinds.PodUnknown + 1]int
-	requested     kinds.Amount
-	unrequested   kinds.Amount
-	onNodes       map[string]kinds.Amount
-	shares        map[kinds.ObjectName]kinds.Amount
-	loops         map[*kinds.PodRow]struct{} // crash-looping pods, whose class depends on the time
+	all         PodCounts
+	requested   kinds.Amount
+	unrequested kinds.Amount
+	onNodes     map[string]kinds.Amount
+	shares      map[kinds.ObjectName]kinds.Amount
+	loops       map[*kinds.PodRow]struct{} // crash-looping pods, whose class depends on the time
 }
 
 func (t *podTally) apply(full bool, each iter.Seq2[feed.Row, feed.Row]) {
@@ -40,7 +39,7 @@ func (t *podTally) apply(full bool, each iter.Seq2[feed.Row, feed.Row]) {
 
 // add counts a pod, or removes it from the counts if n is -1.
 func (t *podTally) add(p *kinds.PodRow, n int) {
-	t.total += n
+	t.all.Count(p, n)
 	if p.HoldsNode() {
 		held := p.Requests
 		held.Pods++
@@ -61,19 +60,11 @@ func (t *podTally) add(p *kinds.PodRow, n int) {
 		addTo(t.onNodes, p.Node, held)
 		addTo(t.shares, of, held)
 	}
-	if p.Phase == "Failed" {
-		t.failed += n
-		return
-	}
-	if _, loops := t.loops[p]; loops {
+	if n < 0 {
 		delete(t.loops, p)
-		return
-	}
-	if p.Loops && n > 0 {
+	} else if p.Loops && p.Phase != "Failed" {
 		t.loops[p] = struct{}{}
-		return
 	}
-	t.byClass[p.Class] += n
 }
 
 // addTo adds to a sum, which goes with its last pod.
@@ -103,14 +94,15 @@ func (t *podTally) most(without map[kinds.ObjectName]kinds.Amount, of func(kinds
 }
 
 func (t *podTally) counts(now time.Time) PodCounts {
+	c := t.all
 	for p := range t.loops {
 		if !p.CrashLooping(now) { // it has run for long enough, or is being deleted
 			delete(t.loops, p)
-			t.byClass[p.Class]++
+			continue
 		}
+		c.ByClass[p.Class]--
+		c.ByClass[kinds.PodFailing]++
 	}
-	c := PodCounts{Total: t.total, Failed: t.failed, ByClass: t.byClass}
-	c.ByClass[kinds.PodFailing] += len(t.loops)
 	return c
 }
 

@@ -24,10 +24,10 @@ type Zone struct {
 // NodePods is a node with its pods. It is immutable, and consecutive placements share the nodes that have not changed.
 type NodePods struct {
 	Node      *kinds.NodeRow
-	Pods      []*kinds.PodRow             // by workload, then by name, so that related pods are next to each other
-	Classes   [kinds.PodUnknown + 1]int32 // number of pods in each class
-	Requested kinds.Amount                // by pods that have not finished; compare with Node.Allocatable
-	Missing   bool                        // pods refer to this node but it does not exist; Node then has only a name
+	Pods      []*kinds.PodRow // by workload, then by name, so that related pods are next to each other
+	Counts    PodCounts
+	Requested kinds.Amount // by pods that have not finished; compare with Node.Allocatable
+	Missing   bool         // pods refer to this node but it does not exist; Node then has only a name
 }
 
 // DerivePlacement calls build with every new placement, in the builder goroutine, for example to build an index or a

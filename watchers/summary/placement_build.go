@@ -103,7 +103,7 @@ func (b *placementBuilder) pod(row feed.Row, n int) {
 	}
 	b.pods += n
 	on := b.touch(p.Node)
-	on.Classes[p.Class] += int32(n)
+	on.Counts.Count(p, int(n))
 	var held kinds.Amount
 	if p.HoldsNode() {
 		held = p.Requests

@@ -36,7 +36,7 @@ func (p *capacityList) totalsOf(r resource, total *capacity.Row) []string {
 	add(r.of(unschedulable) > 0 && !total.IsPartial, r.format(unschedulable)+" unschedulable")
 	add(total.Measured > 0, r.format(total.Used)+" used")
 	add(total.Measured > 0 && !p.by().IsOfNodes(), r.format(total.Unused)+" unused")
-	add(r.of(total.Tainted) > 0, atMost.of(total, r.format(total.Tainted))+" free with tolerations")
+	add(r.of(total.Tainted) > 0, atMost.of(total, r.format(total.Tainted))+" more with tolerations")
 	add(total.Schedulable > 1, "at most "+r.format(total.Largest)+" on one node")
 	add(true, "limits "+atLeast.of(total, r.format(total.Limits)))
 
@@ -44,7 +44,7 @@ func (p *capacityList) totalsOf(r resource, total *capacity.Row) []string {
 }
 
 func (p *capacityList) countTotals(total *capacity.Row) []string {
-	facts, all := []string{figure.Plural(int(total.Requested.Pods), "pod")}, int(total.Requested.Pods)
+	facts, all := []string{figure.Plural(int(total.Requested.Pods), "active pod") + " on nodes"}, int(total.Requested.Pods)
 	add := func(applies bool, fact string) {
 		if applies {
 			facts = append(facts, fact)

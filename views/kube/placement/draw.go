@@ -131,25 +131,13 @@ func (p *placement) drawPending(a draw.Area, focused bool) {
 		line.Glyph(1, 0, kube.ClassStyle(pod.Class), kube.ClassGlyph(th, pod.Class))
 		line.Text(nodeGutter, 0, style, draw.Apart(safe.String(pod.Namespace+"/"+pod.Name), nil, names))
 		x, end := nodeGutter+names+1, a.W()-note.Width()
-		line.TextAligned(x, 0, end-x, draw.Left, theme.Default, safe.Bounded(shortReason(pod), a.W()))
+		line.TextAligned(x, 0, end-x, draw.Left, theme.Default, safe.Bounded(p.pic.reasons.of(pod), a.W()))
 		line.Text(end, 0, theme.Dim, note)
 
 		if len(p.pic.nodes)+l.ptop+i == p.pos {
 			line.Cursor(0, focused, th)
 		}
 	}
-}
-
-func shortReason(pod *kinds.PodRow) string {
-	reason := pendingReason(pod)
-	if _, rest, ok := strings.Cut(reason, "nodes are available: "); ok { // it is obvious that no node is available
-		reason = rest
-	}
-	for _, more := range []string{". no new claims to deallocate", ". preemption: "} { // the details show all of it
-		reason, _, _ = strings.Cut(reason, more)
-	}
-
-	return reason
 }
 
 // Summary implements pane.Summarizer: the matches or, without any, the number of pods in each class.
@@ -160,11 +148,17 @@ func (p *placement) Summary() (spans []draw.Span) {
 		}
 	}
 
-	for _, class := range kube.ClassOrder {
-		if n := p.pic.classes[class]; n > 0 {
+	add := func(n int, class kinds.PodClass, word string) {
+		if n > 0 {
 			spans = append(spans,
 				draw.Span{Text: safe.String(string(kube.ClassGlyph(p.env.Theme, class))), Style: kube.ClassStyle(class)},
-				draw.Span{Text: safe.Sprintf(" %s %s  ", figure.Count(n), class), Style: theme.Dim})
+				draw.Span{Text: safe.Sprintf(" %s %s  ", figure.Count(n), word), Style: theme.Dim})
+		}
+	}
+
+	for _, class := range kube.ClassOrder {
+		if add(p.pic.pods.ByClass[class], class, class.String()); class == kinds.PodFailing {
+			add(p.pic.pods.Failed, class, "failed")
 		}
 	}
 
@@ -173,6 +167,10 @@ func (p *placement) Summary() (spans []draw.Span) {
 
 func (p *placement) drawHead(a draw.Area) {
 	load, spans := safe.String(p.describeLoad()), p.Summary()
+	if isCrowded := draw.SpansWidth(spans)+load.Width()+2 > a.W(); isCrowded && p.filtered == nil && p.pic.query.matcher != nil {
+		load = safe.String(strings.TrimPrefix(p.describeLoad(), "cpu, mem "))
+		spans = []draw.Span{{Text: safe.String(p.pic.tally.String())}} // the other panes name the selection
+	}
 	end := a.W() - load.Width() - 1
 
 	a.Spans(1, 0, end-1, spans)

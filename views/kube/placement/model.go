@@ -22,14 +22,14 @@ type placed struct {
 
 	matches map[*summary.NodePods]nodeMatch // also of hidden nodes, for the next picture
 	tally   tally
+	reasons reasons
 
-	allNodes int // before filtering
-	pods     int
-	classes  [kinds.PodUnknown + 1]int // number of pods by class, on visible nodes and pending
-	mostPods int                       // on a single node
-	domain   string                    // that the names of all nodes end with
-	names    int                       // width of the longest name of a node, at most placedName
-	words    int                       // the same for their problems
+	allNodes int               // before filtering
+	pods     summary.PodCounts // on visible nodes, and pending
+	mostPods int               // on a single node
+	domain   string            // that the names of all nodes end with
+	names    int               // width of the longest name of a node, at most placedName
+	words    int               // the same for their problems
 }
 
 // placedNode is a node with what is drawn of it.
@@ -70,6 +70,7 @@ func place(pic *summary.Placement, q query, before *placed) *placed {
 	}
 	p.group()
 	p.measure()
+	p.reasons = explainPending(p.pending, pic, q, before.reasons)
 
 	if p.index = before.index; !samePlaces(p, before) {
 		p.index = make(map[string]int, p.len())
@@ -170,20 +171,17 @@ func (p *placed) measure() {
 	}
 
 	for i, n := range p.nodes {
-		p.pods += len(n.Pods)
+		p.pods.Add(n.Counts)
 		p.mostPods = max(p.mostPods, len(n.Pods))
 		p.names = max(p.names, min(len(p.shortName(&p.nodes[i])), placedName))
 
 		if p.words = max(p.words, min(len(nodeWords(n.NodePods)), placedWords)); n.Missing {
 			p.words = placedWords
 		}
-		for class, count := range n.Classes {
-			p.classes[class] += int(count)
-		}
 	}
 
 	for _, pod := range p.pending {
-		p.classes[pod.Class]++
+		p.pods.Count(pod, 1)
 	}
 }
 

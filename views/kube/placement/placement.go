@@ -171,9 +171,9 @@ func (p *placement) Title() pane.Title {
 	if p.pic.query.matcher != nil { // the first line counts the pods
 		return t
 	}
-	t.Count += ", " + figure.Plural(p.pic.pods, "pod")
+	t.Count += ", " + figure.Plural(p.pic.pods.Total, "pod")
 	if n := len(p.pic.pending); n > 0 {
-		t.Count += fmt.Sprintf(", %d pending", n)
+		t.Count += fmt.Sprintf(" (%d pending)", n)
 	}
 	return t
 }

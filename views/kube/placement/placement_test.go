@@ -49,7 +49,7 @@ func placementFixture(zones, perZone, pods int) *summary.Placement {
 				p := &kinds.PodRow{Meta: kinds.Meta{UID: fmt.Sprintf("%s-p%d", name, j), Namespace: "shop", Name: fmt.Sprintf("web-%d-%d", k, j)}, Node: name,
 					PodState: &kinds.PodState{Phase: "Running", Status: "Running", Class: classes[(j*j+k)%len(classes)]}, PodTemplate: &kinds.PodTemplate{Workload: kinds.ObjectName{Kind: "Deployment", Name: []string{"web", "cart", "search"}[j*3/(pods+k%5)]}}}
 				np.Pods = append(np.Pods, p)
-				np.Classes[p.Class]++
+				np.Counts.Count(p, 1)
 				np.Requested = np.Requested.Add(kinds.Amount{Memory: 1 << 30, Pods: 1})
 			}
 			np.Requested.MilliCPU = int64(1500 + k%8*1000)

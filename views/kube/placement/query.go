@@ -20,6 +20,8 @@ import (
 
 // query is what the pane asks of the goroutine that builds its pictures.
 type query struct {
+	hasAllNodes, hasAllPods bool
+
 	matcher *matcher        // may be nil
 	groupBy string          // a node label; empty for the zone
 	room    int             // how many nodes the pane can name; with more, only the highlighted ones are shown
@@ -56,6 +58,9 @@ func (q query) loadOf(n *summary.NodePods) (load kinds.Amount, known bool) {
 
 func (p *placement) currentQuery() query {
 	q := query{matcher: cmp.Or(p.filtered, p.linked), groupBy: p.groupBy, room: p.lay.room}
+	q.hasAllNodes = p.part(watchers.Key{GVR: kinds.Nodes()}).Conclusive()
+	q.hasAllPods = p.Opened.Namespace == pane.AllNamespaces && p.podsState().Conclusive()
+
 	if p.showsUsage {
 		q.usage = p.meter.Now
 	}

@@ -297,7 +297,7 @@ func (s *subject) pods(of watchers.Query, log bool) (pods []*kinds.PodRow, known
 		s.fact("Pods", whyNot(read.Err, "list pods", of.Namespace))
 		return nil, false
 	}
-	count, ended := map[kinds.PodClass]int{}, 0
+	count, ended, failed := map[kinds.PodClass]int{}, 0, 0
 	rank := func(p *kinds.PodRow) int { return kube.PodRank(p, s.now) }
 	for _, r := range rows {
 		if p, ok := r.(*kinds.PodRow); ok {
@@ -305,6 +305,8 @@ func (s *subject) pods(of watchers.Query, log bool) (pods []*kinds.PodRow, known
 			class := p.ClassAt(s.now)
 			if class == kinds.PodFailing && diagnosis.PodHealth(p, s.now).Health == finding.Resting {
 				ended++
+			} else if p.Phase == "Failed" {
+				failed++
 			} else {
 				count[class]++
 			}
@@ -321,6 +323,9 @@ func (s *subject) pods(of watchers.Query, log bool) (pods []*kinds.PodRow, known
 		if n := count[class]; n > 0 {
 			text = kube.JoinWith(text, ", ", figure.Count(n)+" "+class.String())
 		}
+	}
+	if failed > 0 {
+		text = kube.JoinWith(text, ", ", figure.Count(failed)+" failed")
 	}
 	if ended > 0 {
 		text = kube.JoinWith(text, ", ", figure.Count(ended)+" failed earlier")

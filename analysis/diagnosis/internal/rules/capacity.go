@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
 
 	"fathom/analysis/schedule"
 	"fathom/internal/coverage"
@@ -61,9 +60,12 @@ func (c *capacity) Invalidate() {
 }
 
 // candidates returns all nodes, or none if some are unknown.
-func (j *Index) candidates() []schedule.Candidate {
+func (j *Index) candidates(message string) []schedule.Candidate {
 	c := &j.Capacity
-	if c.candidates != nil || !c.allNodes {
+	if !c.allNodes && !schedule.CountsNodes(message, len(c.nodes)) {
+		return nil
+	}
+	if c.candidates != nil {
 		return c.candidates
 	}
 
@@ -73,40 +75,14 @@ func (j *Index) candidates() []schedule.Candidate {
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(c.nodes)) {
-		candidate := schedule.Candidate{Node: nodeOfRow(c.nodes[name])}
+		candidate := schedule.Candidate{Node: schedule.NodeOfRow(c.nodes[name])}
 		if requests != nil {
-			candidate.Requested = resourceList(requests[name])
+			candidate.Requested = schedule.ResourceList(requests[name])
 		}
 		c.candidates = append(c.candidates, candidate)
 	}
 
 	return c.candidates
-}
-
-func nodeOfRow(row *kinds.NodeRow) *corev1.Node {
-	node := &corev1.Node{}
-	node.Name = row.Name
-	node.Spec.Unschedulable = row.Cordoned
-	node.Status.Allocatable = resourceList(row.Allocatable)
-
-	node.Labels = map[string]string{}
-	for pair := range strings.SplitSeq(string(row.Labels), ",") {
-		key, value, _ := strings.Cut(pair, "=")
-		node.Labels[key] = value
-	}
-
-	for _, t := range row.Taints {
-		node.Spec.Taints = append(node.Spec.Taints, corev1.Taint{Key: t.Key, Value: t.Value, Effect: corev1.TaintEffect(t.Effect)})
-	}
-
-	return node
-}
-
-func resourceList(a kinds.Amount) corev1.ResourceList {
-	return corev1.ResourceList{
-		corev1.ResourceCPU:    *resource.NewMilliQuantity(a.MilliCPU, resource.DecimalSI),
-		corev1.ResourceMemory: *resource.NewQuantity(a.Memory, resource.BinarySI),
-	}
 }
 
 func lacksRoom(row feed.Row) bool {
@@ -155,7 +131,7 @@ func (j *Index) ExplainRejections(p *kinds.PodRow) schedule.Explanation {
 	key := pendingKey{spec: p.SpecID(), message: p.Unscheduled}
 	why, known := j.Capacity.explained[key]
 	if !known {
-		why = schedule.Explain(&corev1.Pod{Spec: *p.Spec()}, p.Unscheduled, j.candidates())
+		why = schedule.Explain(&corev1.Pod{Spec: *p.Spec()}, p.Unscheduled, j.candidates(p.Unscheduled))
 		j.Capacity.explained[key] = why
 	}
 
