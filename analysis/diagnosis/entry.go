@@ -70,12 +70,26 @@ func (e *Entry) Impact() finding.Verdict {
 func (e *Entry) Reason() string { return sentences(e.Why, e.Because) }
 
 // Evidence returns the setting, the next step and the error line.
-func (e *Entry) Evidence() string {
+func (e *Entry) Evidence() string { return sentences(e.Setting, e.Step, e.quoteLog()) }
+
+// Facts returns in sentences what Summary is made from.
+func (e *Entry) Facts() string { return sentences(e.Why, e.Setting, e.quoteLog()) }
+
+func (e *Entry) quoteLog() string {
 	if e.Log == "" {
-		return sentences(e.Setting, e.Step)
+		return ""
 	}
 
-	return sentences(e.Setting, e.Step, "Log: "+e.Log)
+	return "Log: " + e.Log
+}
+
+// InvolvedNames returns its pods, nodes and hosts, for filters.
+func (e *Entry) InvolvedNames() string {
+	if e.PodRow == nil {
+		return e.Involves
+	}
+
+	return sentences(e.PodRow.Name, e.PodRow.Node, e.Involves)
 }
 
 // Sentences returns all that is known.

@@ -18,7 +18,7 @@ type urgency int64
 const (
 	trafficLost urgency = iota // it has served requests, and has stopped
 	down
-	runFailed // a Job or a single pod
+	runFailed // a Job, a single pod, or a rollout whose old pods still serve
 	degraded
 	minor
 )
@@ -44,11 +44,19 @@ func urgencyOf(f *Fault) urgency {
 		return runFailed
 	case isDown:
 		return down
+	case f.Severity == finding.Warning && isRollingOut(f):
+		return runFailed
 	case f.Severity == finding.Warning:
 		return degraded
 	default:
 		return minor
 	}
+}
+
+// isRollingOut includes a rollout that has stopped making progress.
+func isRollingOut(f *Fault) bool {
+	workload, ok := f.Row.(*kinds.WorkloadRow)
+	return ok && (workload.Updating || workload.Old > 0)
 }
 
 // walk visits a member, and then those beneath it.

@@ -26,6 +26,7 @@ type (
 
 // The causes for which views have a word or a key of their own.
 const (
+	CrashLoop        = rules.CrashLoop
 	MissingPods      = rules.MissingPods
 	MissingReference = rules.MissingReference
 	NoReadyPod       = networkrules.NoReadyPodCause

@@ -24,6 +24,26 @@ type Diagnosis struct {
 	Partial  bool   // some of its requests are served
 	Works    bool   // one of its routes has passed all checks
 	Doubt    string // why it may have a problem that is not listed
+	Hosts    []ServedHost
+}
+
+// ServedHost is a route's host, with the route's object or one of its Services.
+type ServedHost struct {
+	Host string
+	By   kinds.ObjectName
+}
+
+func (r *Route) servedHosts() []ServedHost {
+	if r.Host == "" {
+		return nil
+	}
+
+	all := []ServedHost{{r.Host, r.Object}}
+	for _, backend := range r.Backends {
+		all = append(all, ServedHost{r.Host, backend.service()})
+	}
+
+	return all
 }
 
 // HasRoutes reports whether [Diagnose] can judge the objects of a resource.
@@ -45,6 +65,7 @@ func Diagnose(ctx context.Context, r watchers.Reader, of kinds.Resource, selecti
 		own.Partial = own.Partial || route.Health != finding.Down
 		own.Works = own.Works || route.Health == finding.Fine
 		own.Doubt = cmp.Or(own.Doubt, route.unsure)
+		own.Hosts = append(own.Hosts, route.servedHosts()...)
 		found[route.Object] = own
 
 		for _, problem := range route.problems {

@@ -106,13 +106,13 @@ func TestEmbeddedDemoTour(t *testing.T) {
 	u := newDemoUser(t)
 	u.open()
 
-	shown, err := u.term.WaitText(testcluster.Patience, "sample data", "etcd 3/3", "─ placement", "exit 1")
+	shown, err := u.term.WaitText(testcluster.Patience, "sample data", "etcd 3/3", "─ placement", "exit 1", "goroutine 1 [running]")
 	u.must(err)
 	limit(t, "the dashboard of --demo", shown.Sub(u.term.Started), 5*time.Second)
 
 	u.must(u.term.Resize(120, 40))
-	faults := u.press(":faults\r", `(?s)PROBLEM +NAMESPACE.*exit 1: panic.*\+1 no ConfigMap feature-flags.*PDB never allows[^\n]*`)[0]
-	if cut := regexp.MustCompile(`(?m)^│.{0,58}…`).FindString(faults); cut != "" {
+	faults := u.press(":faults\r", `(?s)PROBLEM +NAMESPACE.*exit 1: panic.*no ConfigMap feature-flags[^\n]*\(1 victim\).*PDB never allows[^\n]*`)[0]
+	if cut := regexp.MustCompile(`(?m)^│.{0,61}…`).FindString(faults); cut != "" {
 		t.Errorf("a cause is truncated: %s", cut)
 	}
 	u.press(":helm\r", `cart .*sample data`)

@@ -36,7 +36,6 @@ func TestRecording(t *testing.T) {
 	}
 
 	term.WaitFor("exit 1: panic")
-	term.Keys("j", "j", "j", "j", "j")
 	show(5, "goroutine 1 [running]", "1 pod, 1 node", "kind: Deployment", "etcd 3/3")
 	write(t, "dashboard", frames[0].svg)
 

@@ -50,6 +50,8 @@ type Spec struct {
 	Empty func(feed.State) string
 	// ExplainsGaps means that Empty is also right if some objects were not collected.
 	ExplainsGaps bool
+	// KeepsNamespace keeps that column in a narrow cell of a layout.
+	KeepsNamespace bool
 	// Always selects rows that no filter hides. It may be nil.
 	Always func(feed.Row) bool
 	// Below returns the children of a row, if the rows form a tree. A filter also keeps the rows above those that match.
@@ -159,7 +161,7 @@ func (p *Pane) Arrange() {
 			c.Priority = 0
 		case c.Wide || c.beside:
 			c.Priority += lastShown
-		case p.Opened.Linked && (c.long || c.Key == "namespace"): // a cell has no room for them, and long text is also below the rows
+		case p.Opened.Linked && (c.long || c.Key == "namespace" && !p.decl.KeepsNamespace): // a cell has no room for them, and long text is also below the rows
 			c.Priority = max(c.Priority, 3)
 		}
 	}

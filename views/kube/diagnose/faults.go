@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"path"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
@@ -77,7 +78,8 @@ func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p := &faultList{drillDown: r.Where}
 	p.mixed = newMixed(func() kube.Search { return withEnded{env.Diagnosis().Incidents(env.Group, scope, request)} }, E.Object)
 	return p, p.list(env, r, list.Spec{
-		One: "fault", Sort: "cause", Above: p.above, Columns: append(faultColumns(env), p.alerts.column()), Whole: p.describeWithAlerts,
+		One: "fault", Sort: "cause", Above: p.above, Columns: append(faultColumns(env, p.isTree), p.alerts.column()), Whole: p.describeWithAlerts,
+		KeepsNamespace: true, First: p.firstSelected(env, r),
 		Empty: p.describeEmpty, Enter: func(r feed.Row) tea.Cmd { return kube.ExplainFault(env, r.(E).Fault) },
 		Target: func(r feed.Row) (actions.Target, string) {
 			if r.(E).Of == diagnosis.Release {
@@ -85,6 +87,20 @@ func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			}
 			return kube.TargetOf(p.object(r)), ""
 		},
+	})
+}
+
+// firstSelected opens the demo's dashboard on a fault for which every pane has something to show.
+func (p *faultList) firstSelected(env *views.Env, r pane.Ref) func(feed.Row) bool {
+	if !env.IsDemo() || !r.Linked {
+		return nil
+	}
+
+	return list.Of(func(e *diagnosis.Entry) bool {
+		state := p.Shown.State
+		hasAllRows := state.Phase == feed.Live && (state.Doing == "" || state.Refining) // later ones would scroll the worst out of sight
+
+		return hasAllRows && e.Of.Kind == "Deployment" && e.Symptom() == diagnosis.CrashLoop
 	})
 }
 
@@ -128,8 +144,8 @@ func (p *faultList) Summary() []draw.Span {
 	}
 
 	return []draw.Span{
-		detail.Span(theme.Default, "%s  ", p.Title().Count), detail.Span(theme.Strong, "%s ", selected.Name),
-		detail.Span(views.VerdictStyle(selected.Impact()), "%s", selected.Summary),
+		detail.Span(theme.Default, "%s  ", p.Title().Count), detail.Span(styleOf(p.Env, selected), "%s ", signOf(p.Env.Theme, selected)),
+		detail.Span(theme.Strong, "%s ", path.Join(selected.Namespace, selected.Name)), detail.Span(theme.Default, "%s", selected.Summary),
 	}
 }
 

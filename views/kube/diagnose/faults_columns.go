@@ -15,17 +15,19 @@ import (
 )
 
 // faultColumns has the short form on screen. The cause and the sentences are for the wide layout and for print.
-func faultColumns(env *views.Env) []list.Column {
+// KIND and SINCE have priorities from 5 on, so that they take no room from a summary of the usual length.
+func faultColumns(env *views.Env, isTree func() bool) []list.Column {
 	type E = *diagnosis.Entry
 
 	return []list.Column{
-		summaryColumn(env.Diagnosis()),
+		signColumn(env),
+		summaryColumn(env, isTree),
 		kube.CauseColumn().Beside(),
-		kube.NamespaceColumn().WithPriority(1),
+		kube.NamespaceColumn().WithMin(9),
 		shortKindColumn(),
-		objectColumn().WithWidth(18).WithMax(32),
+		objectColumn().WithWidth(15).WithMax(32),
 		affectedColumn(),
-		sinceColumn(env.AsOf),
+		sinceColumn(env.AsOf).WithPriority(5),
 		whyColumn(),
 		list.When("READ", "readAt", func(e E) time.Time { return e.ReadAt }).OnlyWide(),
 		textField("level", func(e E) string { return faultLevels[e.Severity] }),
@@ -34,6 +36,7 @@ func faultColumns(env *views.Env) []list.Column {
 		textField("evidence", E.Evidence),
 		textField("causedBy", func(e E) string { return diagnosis.Describe(e.CausedBy) }),
 		textField("suspect", func(e E) string { return e.Suspect }),
+		involvedColumn(),
 	}
 }
 
@@ -44,34 +47,92 @@ func textField(key string, text func(*diagnosis.Entry) string) list.Column {
 	return list.Data(key, func(e *diagnosis.Entry) any { return text(e) })
 }
 
-func summaryColumn(engine *diagnosis.Service) list.Column {
-	const deepest = 4
+// styleOf is dim for what needs no attention.
+func styleOf(env *views.Env, e *diagnosis.Entry) theme.Style {
+	if isMuted(env, e) {
+		return theme.Dim
+	}
 
-	column := list.Styled("PROBLEM", "summary", func(e *diagnosis.Entry) (string, theme.Style) {
+	return views.VerdictStyle(e.Impact())
+}
+
+func isMuted(env *views.Env, e *diagnosis.Entry) bool {
+	return e.IsOpen() && env.Diagnosis().Muted().Has(e)
+}
+
+// signOf tells the severities apart without colour.
+func signOf(th *theme.Theme, e *diagnosis.Entry) string {
+	switch e.Ending.State {
+	case diagnosis.Resolved:
+		return string(th.Glyphs().Good)
+	case diagnosis.Recovering:
+		return string(th.Glyphs().Info)
+	case diagnosis.Unread:
+		return string(th.Glyphs().Unknown)
+	default:
+		return string(th.StateGlyph(views.VerdictStyle(e.Impact())))
+	}
+}
+
+func signColumn(env *views.Env) list.Column {
+	column := list.Styled("SIGN", "sign", func(e *diagnosis.Entry) (string, theme.Style) { return signOf(env.Theme, e), styleOf(env, e) })
+	column.Unsearched = true
+
+	return column.Headed(" ").WithWidth(1).WithPriority(0).Rules().OnScreen().Twice()
+}
+
+func summaryColumn(env *views.Env, isTree func() bool) list.Column {
+	const deepest = 4
+	const forVictims = 3 // all that 120 columns can spare
+
+	summarize := func(e *diagnosis.Entry) string {
 		text := e.Summary
 		if e.Depth > 0 && !strings.Contains(text, e.CausedBy.Name) {
 			text = "from " + e.CausedBy.Name + ": " + text
 		}
-		if e.Depth == 0 && e.Victims > 0 {
-			text = "+" + figure.Count(e.Victims) + " " + text
+		if isMuted(env, e) {
+			text = "(muted) " + text
 		}
-		text = strings.Repeat("  ", min(e.Depth, deepest)) + text
+		return text + noteVictims(e)
+	}
 
-		if e.IsOpen() && engine.Muted().Has(e) {
-			return "(muted) " + text, theme.Dim
+	column := list.Word("PROBLEM", "summary", summarize)
+	column.Drawn = list.Of(func(e *diagnosis.Entry) string {
+		if !isTree() {
+			return summarize(e)
 		}
-		return text, views.VerdictStyle(e.Impact())
+		return strings.Repeat("  ", min(e.Depth, deepest)) + summarize(e)
 	})
-
 	column.Printed = list.Of(func(e *diagnosis.Entry) string { return e.Summary })
-	column.Value, column.SortKey = nil, kube.CauseColumn().SortKey
+	column.SortKey = kube.CauseColumn().SortKey
 
-	return column.Flex().WithWidth(diagnosis.SummaryWidth).WithMin(44).WithPriority(0).Rules().OnScreen()
+	return column.Flex().WithWidth(diagnosis.SummaryWidth + forVictims).WithMin(42).WithPriority(0).Judged().OnScreen()
+}
+
+func noteVictims(e *diagnosis.Entry) string {
+	if e.Depth > 0 || e.Victims == 0 {
+		return ""
+	}
+
+	return " (" + kube.CountVictims(e.Victims) + ")"
+}
+
+// involvedColumn is only searched.
+func involvedColumn() list.Column {
+	column := list.Word("", "involves", (*diagnosis.Entry).InvolvedNames).Twice()
+	column.Data = true
+
+	return column
 }
 
 func shortKindColumn() list.Column {
-	column := kindColumn(func(e *diagnosis.Entry) string { return e.Of.Kind }).WithPriority(3).WithMax(16)
-	column.Drawn = list.Of(func(e *diagnosis.Entry) string { return kube.ShortKind(e.Of.Kind) })
+	column := kindColumn(func(e *diagnosis.Entry) string { return e.Of.Kind }).WithPriority(6).WithMax(16)
+	column.Drawn = list.Of(func(e *diagnosis.Entry) string {
+		if e.Of.Kind == "NetworkPolicy" { // it would take its room from the names
+			return "NetPol"
+		}
+		return kube.ShortKind(e.Of.Kind)
+	})
 
 	return column
 }
@@ -85,7 +146,7 @@ func affectedColumn() list.Column {
 		return figure.Count(e.Affected)
 	})
 
-	return column.WithPriority(5).OnScreen()
+	return column.OnlyWide().OnScreen()
 }
 
 // whyColumn shows all sentences. In JSON, the evidence and the suspect are fields of their own.
@@ -99,7 +160,7 @@ func whyColumn() list.Column {
 // describeEntry is for the lines below the list.
 func describeEntry(row feed.Row) list.Whole {
 	e := row.(*diagnosis.Entry)
-	whole := list.Whole{Title: diagnosis.Describe(e.ObjectName()) + ": " + e.Cause, Text: e.Sentences()}
+	whole := list.Whole{Title: diagnosis.Describe(e.ObjectName()) + ": " + e.Cause + noteVictims(e), Text: e.Sentences()}
 
 	if age := time.Since(e.Examined); e.Log != "" && age > 2*time.Minute { // it could not be refreshed
 		whole.Title += " (log read " + figure.Age(age) + " ago)"

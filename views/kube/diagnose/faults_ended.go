@@ -42,7 +42,7 @@ func (p *faultList) describeCount() string {
 	if p.muted > 0 {
 		count += ", " + figure.Plural(p.muted, "incident") + " muted"
 	} else if shown < total && p.fold.hiding {
-		count += " (+" + figure.Count(total-shown) + ")"
+		count += " (+" + kube.CountVictims(total-shown) + ")"
 	}
 
 	if p.ended.resolved > 0 {

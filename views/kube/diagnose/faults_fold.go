@@ -31,6 +31,11 @@ func (p *faultList) showsAll() bool {
 	return p.fold.unfolded || p.drillDown != nil || p.IsFiltered()
 }
 
+// isTree reports whether each victim is beneath its cause.
+func (p *faultList) isTree() bool {
+	return p.drillDown == nil && !p.IsFiltered() && p.HasDeclaredOrder()
+}
+
 func (p *faultList) applyFold() {
 	muted, hiding := p.Env.Diagnosis().Muted(), !p.showsAll()
 	onlyOpen := p.fold.printing || p.IsMerged() // a merged list counts all its rows

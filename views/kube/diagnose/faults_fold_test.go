@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -46,6 +47,8 @@ func wantRows(t *testing.T, p *faultList, want string) {
 	}
 }
 
+var indented = regexp.MustCompile(`✗ {3,}\S`)
+
 func TestIncidentsFoldMuteAndReopen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		origin := testorigin.New().PutYAML(t, lacking("api", "settings"), lacking("web", "settings"), lacking("other", "flags"))
@@ -55,10 +58,13 @@ func TestIncidentsFoldMuteAndReopen(t *testing.T) {
 		p := openFaults(t, env)
 		<-time.After(10 * time.Second) // of the fake clock
 		wantRows(t, p, "api other")
-		testviews.MustSay(t, testviews.Frame(p, 100, 20), "+1 no ConfigMap settings", "ConfigMap settings does not exist.")
+		testviews.MustSay(t, testviews.Frame(p, 100, 20), "no ConfigMap settings (1 victim)", "ConfigMap settings does not exist.")
 
 		p.toggleFold()
 		wantRows(t, p, "api web other")
+		if frame := testviews.Frame(p, 100, 20); !indented.MatchString(frame) {
+			t.Errorf("a victim is not indented:\n%s", frame)
+		}
 		p.toggleFold()
 		wantRows(t, p, "api other")
 
@@ -70,6 +76,9 @@ func TestIncidentsFoldMuteAndReopen(t *testing.T) {
 			t.Fatal(err)
 		}
 		wantRows(t, p, "web")
+		if frame := testviews.Frame(p, 100, 20); indented.MatchString(frame) {
+			t.Errorf("a filtered victim is indented:\n%s", frame)
+		}
 
 		p.Close()
 		<-time.After(3 * time.Minute)

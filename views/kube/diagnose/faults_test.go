@@ -6,10 +6,12 @@ import (
 	"time"
 
 	"fathom/analysis/diagnosis"
+	"fathom/internal/finding"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
+	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
@@ -68,6 +70,19 @@ func TestFaultsSuggestADiagnosis(t *testing.T) {
 	} {
 		if got := listFault(t, of, 0).Suggests(); got != want {
 			t.Errorf("%s: got %q, want %q", of.Kind, got, want)
+		}
+	}
+}
+
+func TestEachSeverityHasItsOwnSign(t *testing.T) {
+	for isASCII, want := range map[bool]string{false: "✗!◌", true: "x!o"} {
+		got := ""
+		for _, severity := range []finding.Severity{finding.Critical, finding.Warning, finding.Info} {
+			got += signOf(theme.New(theme.Options{ASCII: isASCII}), &diagnosis.Entry{Diagnosis: diagnosis.Diagnosis{Worst: severity}})
+		}
+
+		if got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

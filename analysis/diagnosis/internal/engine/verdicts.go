@@ -90,7 +90,30 @@ func (v *Verdicts) All() (all []*rules.Fault) {
 			all = append(all, p.Fault)
 		}
 	}
+	v.addHosts(all)
 	return all
+}
+
+// addHosts tells each fault the hosts that lead to its object, or to a Service that it stands for.
+func (v *Verdicts) addHosts(all []*rules.Fault) {
+	var routed []map[kinds.ObjectName][]string
+	for _, result := range v.scanned {
+		if len(result.Found.Hosts) > 0 {
+			routed = append(routed, result.Found.Hosts)
+		}
+	}
+
+	for i, fault := range all {
+		var hosts []string
+		for _, hostsOf := range routed {
+			hosts = append(hosts, hostsOf[fault.ObjectName()]...)
+			for _, name := range fault.StandsFor {
+				hosts = append(hosts, hostsOf[name]...)
+			}
+		}
+
+		all[i] = fault.Involving(hosts)
+	}
 }
 
 // foldInstances leaves one row for a VirtualMachine, its instance and its pod. KubeVirt copies conditions from each to its owner.

@@ -50,6 +50,7 @@ type Scanned struct {
 	Victims     []*Suspect                          // only name the objects whose verdict in others is another object's fault
 	Verdicts    map[string]Versioned                // by ID
 	Problems    map[network.Problem]finding.Verdict // what each means for the routes that have it
+	Hosts       map[kinds.ObjectName][]string       // of the routes, by their objects and by their Services
 	Routers     []*refs.Object                      // what leads to services
 	Gap         coverage.Gap                        // why some objects have no verdict
 	LacksStatus bool                                // none of its objects has a status, so nothing can be said about them

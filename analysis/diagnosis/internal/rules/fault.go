@@ -31,6 +31,8 @@ type Fault struct {
 	StandsFor []kinds.ObjectName
 	// PodRow is the pod that explains it, which may be the object itself. It may be nil.
 	PodRow *kinds.PodRow
+	// Involves has the pods, nodes and hosts by which an alert may name it, separated by blanks.
+	Involves string
 
 	Reason Reason
 	text   unique.Handle[string] // keeps Why shared with the equal faults of other passes and views
@@ -38,7 +40,7 @@ type Fault struct {
 
 // Same reports whether two faults of an object say the same.
 func (f *Fault) Same(g *Fault) bool {
-	return f.Row == g.Row && f.Verdict.Equal(g.Verdict) && f.Pod == g.Pod && f.ReadAt.Equal(g.ReadAt)
+	return f.Row == g.Row && f.Verdict.Equal(g.Verdict) && f.Pod == g.Pod && f.Involves == g.Involves && f.ReadAt.Equal(g.ReadAt)
 }
 
 // ObjectName returns the name of the object that has the fault.

@@ -51,10 +51,15 @@ func judgeRoutes(ctx context.Context, s *rules.Facts, k *rules.Scanned, of kinds
 	}
 
 	k.Problems = map[network.Problem]finding.Verdict{}
+	k.Hosts = map[kinds.ObjectName][]string{}
 
 	for _, o := range objects {
 		diagnosis := diagnoses[of.NameOf(&o.Meta)]
 		level := rules.PartialIf(diagnosis.Partial)
+
+		for _, served := range diagnosis.Hosts {
+			k.Hosts[served.By] = append(k.Hosts[served.By], served.Host)
+		}
 
 		verdict := k.Verdicts[o.ID()].Verdict
 		if saysNothing := verdict.Equal(finding.Verdict{}); saysNothing && diagnosis.Works { // a Mapping has no status

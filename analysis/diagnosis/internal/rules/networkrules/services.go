@@ -74,7 +74,7 @@ func startServices(s *rules.Facts, _ kinds.Resource) rules.Pass {
 		found := judgeWithIngresses(ctx, s, services, k.Read)
 		written.dateMismatches(found.Suspects)
 		k.Suspects, k.Victims, k.Verdicts, k.Gap = found.Suspects, found.Victims, found.Verdicts, found.Gap
-		k.Problems, k.Checks = found.Problems, found.Checks
+		k.Problems, k.Checks, k.Hosts = found.Problems, found.Checks, found.Hosts
 	}}
 }
 

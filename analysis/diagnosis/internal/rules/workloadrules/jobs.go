@@ -22,7 +22,7 @@ var JobRule = rules.Rule{
 		id := rules.JobResource.NameOf(job)
 		notePodsOf(j, id, patience{}, clock)
 
-		return jobFault(j, id, job, clock.Now)
+		return jobFault(j, id, job, clock.Now).Involving(rules.PodAndNodeNames(j.PodsOf(id)))
 	}),
 }
 

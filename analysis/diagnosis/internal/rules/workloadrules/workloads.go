@@ -133,7 +133,7 @@ func workloadFault(j *rules.Index, id kinds.ObjectName, w *kinds.WorkloadRow, no
 	if pod != nil {
 		f.Pod, f.PodRow = pod.Name, pod
 	}
-	return f
+	return f.Involving(rules.PodAndNodeNames(pods))
 }
 
 // byPods returns the worst fault of the pods of a workload, and a pod that has it.
