@@ -80,9 +80,9 @@ func (f *frame) faultsPanel() *panel {
 
 // describeIncident counts the victims, which have no entry of their own. A node names them itself.
 func describeIncident(e *diagnosis.Entry) string {
-	text := kube.JoinWith(e.Why, " ", e.Setting)
+	text := e.Facts()
 	if e.Victims > 0 && e.Of.GVR != kinds.Nodes() {
-		text += " Affects " + figure.Plural(e.Affected, "workload") + "."
+		text += " (" + kube.CountVictims(e.Victims) + ")"
 	}
 
 	return text

@@ -130,7 +130,7 @@ func (f *frame) arrange() []*band {
 		f.grow(turn.b, turn.most)
 	}
 	bands = slices.DeleteFunc(bands, func(b *band) bool { return b.h == 0 })
-	if usage.h > 0 && f.graphed() {
+	if usage.h > 0 && f.hasTrend() {
 		usage.h += f.left
 	} else if len(bands) > 0 {
 		bands[len(bands)-1].h += f.left

@@ -506,3 +506,20 @@ func TestNoMemberAnswers(t *testing.T) {
 		t.Errorf("%+v, %+v", summary, details)
 	}
 }
+
+func TestFlatGraphsStayLow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := situations["healthy"](t)
+		linesAboveNodes := func() int {
+			above, _, _ := strings.Cut(screen(p, large), " Nodes ")
+			return strings.Count(above, "\n")
+		}
+
+		before := linesAboveNodes()
+		p.data.history.MilliCPU, p.data.history.Memory = []float64{900, 901}, []float64{1 << 30, 1 << 30}
+
+		if linesAboveNodes() >= before {
+			t.Errorf("flat graphs have kept their height:\n%s", screen(p, large))
+		}
+	})
+}

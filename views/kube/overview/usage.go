@@ -3,6 +3,7 @@ package overview
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -101,6 +102,24 @@ func (f *frame) graphed() bool {
 	return (f.whole() || f.scope() != "") && (len(f.history.MilliCPU) > 0 || f.usage.Gen == 0 || f.usage.Current() || f.env.GraphSpan() > 0)
 }
 
+// hasTrend reports whether a higher graph would show more than a flat line, or the user has chosen its range.
+func (f *frame) hasTrend() bool {
+	const visibleShare = 0.05 // of the scale
+
+	all, _ := f.amounts()
+	varies := func(m measure) bool {
+		values := slices.DeleteFunc(slices.Clone(m.past(f.history)), math.IsNaN)
+		if len(values) == 0 {
+			return false
+		}
+
+		peak := slices.Max(values)
+		return peak-slices.Min(values) > visibleShare*max(peak, float64(m.of(all.allocatable)))
+	}
+
+	return f.graphed() && (f.env.GraphSpan() > 0 || varies(cpu) || varies(memory))
+}
+
 // graphOf returns a graph without a title and marks.
 func (f *frame) graphOf(m measure) chart.Graph {
 	if f.env.GraphSpan() == 0 {
@@ -165,6 +184,9 @@ func (d *data) quota(m measure) (most int64) {
 // leastGraphed is the height of the lowest panel with a readable graph: a bar, three lines of values, and the times.
 const leastGraphed = 5
 
+// leastWithBothBars is the height from which a bar of the usage fits above the graph too.
+const leastWithBothBars = 7
+
 // usagePanel compares what is used and requested with what there is. Without a graph, it shows who requests most.
 func (f *frame) usagePanel(m measure) *panel {
 	if !f.has(kinds.Pods()) || f.whole() && !f.has(kinds.Nodes()) {
@@ -187,16 +209,22 @@ func (f *frame) usagePanel(m measure) *panel {
 	}
 	if f.w < wide && measured { // there is no room for more
 		note = ""
+
+		if n := len(f.pic.Value.Nodes); f.whole() && all.nodes < n && m.name == cpu.name && p.count != "" {
+			p.count, note = m.show(used)+" used", figure.Count(all.nodes)+"/"+figure.Plural(n, "node")
+		}
 	}
 	p.note = f.noted(f.stale(kinds.Pods(), f.now), note)
 	p.rows = upTo(2, 1+max(4, len(m.shares(&f.pic.Value.Overview))))
-	if f.graphed() {
+	if f.hasTrend() {
 		p.rows = upTo(2, f.h)
+	} else if f.graphed() {
+		p.rows = upTo(2, leastWithBothBars)
 	}
 	p.paint = func(s surface) *link {
 		graphed := f.graphed() && s.H() >= leastGraphed
 		bars := 1
-		if measured && (s.H() >= 7 || !graphed) {
+		if measured && (s.H() >= leastWithBothBars || !graphed) {
 			bars = 2
 		}
 		y, rest := 0, draw.Rect{X: 1, Y: bars, W: s.W() - 1, H: s.H() - bars}
