@@ -56,6 +56,7 @@ func newCellSlot(b binding, cell pane.Cell, namespace string) (*slot, error) {
 			r.Namespace = namespace
 		}
 		r.Linked = r == pane.Ref{View: r.View, Namespace: namespace} // arguments say what it is to show instead
+		r.Narrowed = cell.Narrowed
 		s.tabs = append(s.tabs, r)
 	}
 

@@ -65,7 +65,9 @@ func (m *Model) followSelection() (cmd tea.Cmd) {
 
 func (m *Model) linkSlot(s *slot, selected pane.Selection) (cmd tea.Cmd) {
 	linked := cmp.Or(s.replaced, s.top())
-	shown := cmp.Or(newSubstitute(s.binding(), linked, selected), linked)
+	substitute, isIdle := m.newSubstitute(s.binding(), linked, selected)
+	shown := cmp.Or(substitute, linked)
+	s.idle = isIdle
 
 	if s.top() == linked { // even if it is about to be closed: it must not return with an old selection
 		cmd = s.binding().carry(linked.(pane.Linked).Link(selected))
@@ -84,17 +86,27 @@ func (m *Model) linkSlot(s *slot, selected pane.Selection) (cmd tea.Cmd) {
 	return cmd
 }
 
-// newSubstitute returns nil if the linked pane is to stay.
-func newSubstitute(b binding, linked pane.Pane, selected pane.Selection) pane.Pane {
-	if substituter, ok := linked.(pane.Substituter); ok {
-		if r, ok := substituter.Substitute(selected); ok {
-			if p, err := b.newPane(r); err == nil {
-				return p
-			}
-		}
+// newSubstitute returns nil if the linked pane is to stay. It stays idle if another cell already shows its substitute.
+func (m *Model) newSubstitute(b binding, linked pane.Pane, selected pane.Selection) (p pane.Pane, isIdle bool) {
+	substituter, ok := linked.(pane.Substituter)
+	if !ok {
+		return nil, false
 	}
 
-	return nil
+	r, ok := substituter.Substitute(selected)
+	if !ok {
+		return nil, false
+	}
+
+	showsIt := func(s *slot) bool { return s.follows() && s.replaced == nil && s.top().Ref().View == r.View }
+	if slices.ContainsFunc(m.slots, showsIt) {
+		return nil, true
+	}
+
+	if p, err := b.newPane(r); err == nil {
+		return p, false
+	}
+	return nil, false
 }
 
 // updateSelection keeps the selection while another pane has the focus: what the user reads or acts on there must not change.

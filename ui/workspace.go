@@ -13,10 +13,11 @@ import (
 
 // workspace is the slots that share the screen: the user's own splits, or the cells of a layout.
 type workspace struct {
-	slots  []*slot // in the order of the tree's panes
-	tree   split.Node
-	focus  int
-	zoomed bool // only the focused slot is visible
+	slots   []*slot // in the order of the tree's panes
+	tree    split.Node
+	focus   int
+	zoomed  bool // only the focused slot is visible
+	resized bool // the user has chosen the heights
 }
 
 func (w *workspace) focusedSlot() *slot { return w.slots[w.focus] }
@@ -24,7 +25,7 @@ func (w *workspace) focusedSlot() *slot { return w.slots[w.focus] }
 // arrange returns the rectangle of each slot. That of a hidden one is empty.
 func (w *workspace) arrange(area draw.Rect) []draw.Rect {
 	if !w.zoomed {
-		return w.tree.Arrange(area, w.focus)
+		return w.giveBackLines(w.tree.Arrange(area, w.focus))
 	}
 
 	rects := make([]draw.Rect, len(w.slots))
@@ -91,6 +92,8 @@ func (m *Model) closeSlot() tea.Cmd {
 func (m *Model) resize(axis split.Axis, steps int) tea.Cmd {
 	if m.zoomed || !m.tree.Resize(m.focus, axis, steps, m.body()) {
 		m.Say(pane.ToastMsg{Text: safe.Lit("no room to resize this pane in that direction")})
+	} else if axis == split.Stacked {
+		m.resized = true
 	}
 
 	return nil

@@ -20,6 +20,8 @@ type Query struct {
 	// Dependencies adds what Object depends on.
 	Dependencies bool
 	Since        time.Time // zero for as far back as the sources reach
+	// Unasked is for a timeline that follows the cursor. It reads no Secrets and no etcd history, and lists less, and less often.
+	Unasked bool
 }
 
 // Selection returns what must be collected for the query.
@@ -29,6 +31,12 @@ func (q Query) Selection() string {
 	}
 
 	return cmp.Or(q.Object.Namespace, collect.ClusterScoped)
+}
+
+// skips reports whether a resource is left unread. The events of a workload's nodes still say when one has failed.
+func (q Query) skips(resource kinds.Resource) bool {
+	isOtherNode := resource.GVR == kinds.Nodes() && q.Object.GVR != kinds.Nodes()
+	return q.Unasked && (IsSecret(resource.GVR) || isOtherNode)
 }
 
 // scope decides which objects belong to a timeline.

@@ -46,6 +46,10 @@ func (t *Tracker) followHistory(ctx context.Context) {
 
 // readHistory returns at once if there is no history, and otherwise when the history ends or fails.
 func (t *Tracker) readHistory(ctx context.Context) []coverage.Gap {
+	if t.query.Unasked {
+		return nil
+	}
+
 	ctx, ledger := coverage.Track(ctx)
 
 	r := t.request()

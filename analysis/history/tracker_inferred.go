@@ -95,6 +95,9 @@ func (t *Tracker) followLists(ctx context.Context) {
 			nextFullSweep = time.Now().Add(pauseAfter(start, sweepInterval))
 			pause = min(pause, sweepInterval)
 		}
+		if t.query.Unasked {
+			pause = pauseAfter(start, sweepInterval)
+		}
 
 		if !t.waitToRepeat(ctx, pause, t.reread) {
 			return
@@ -105,7 +108,7 @@ func (t *Tracker) followLists(ctx context.Context) {
 func (t *Tracker) sweepDue(ctx context.Context, full bool) {
 	due := slices.DeleteFunc(slices.Clone(t.served.all), func(resource kinds.Resource) bool {
 		hasTurn := full || isCommon(resource)
-		return !isSwept(resource) || !hasTurn || !t.needsSweep(resource)
+		return !isSwept(resource) || !hasTurn || t.query.skips(resource) || !t.needsSweep(resource)
 	})
 
 	run.Each(ctx, t.sources.Hub.Group(), t.sources.Hub.ListsAtOnce(), due, func(resource kinds.Resource) { t.sweepResource(ctx, resource) })

@@ -77,3 +77,16 @@ func TestDashboardReadsNoSecret(t *testing.T) {
 		}
 	}
 }
+
+func TestDashboardWithoutEtcdStartsNoCollection(t *testing.T) {
+	c := sample(t)
+	term := c.Open(t, 200, 60, "--no-etcd -c 'dashboard shop'")
+
+	term.WaitFor("─ faults")
+	term.Line("/recommendations")
+	term.WaitFor("events deployment/recommendations", "MESSAGE", "timeline recommendations", "Deployment/recommendations")
+
+	term.Command("sessions", "─ sessions 0")
+	term.Command("timeline", "─ timeline")
+	term.Command("sessions", "History collection")
+}

@@ -23,6 +23,8 @@ type Row struct {
 type Cell struct {
 	Weight   float64  // its share of the width
 	Commands []string // the first opens, and a key cycles through them
+	// Narrowed limits events or a timeline to the selection. In other cells, these views do not follow it.
+	Narrowed bool
 }
 
 // Leader is a pane in which a Kubernetes object can be selected.
@@ -47,6 +49,9 @@ type Linked interface {
 type Substituter interface {
 	Substitute(Selection) (Ref, bool)
 }
+
+// Measurer is a pane that knows how many lines all its content takes.
+type Measurer interface{ LinesUsed() int }
 
 // Summarizer is a pane that can say in one line what it shows. Any other is summed up by its title.
 type Summarizer interface{ Summary() []draw.Span }

@@ -21,6 +21,7 @@ type Ref struct {
 	Mode      string // a variant of the view, such as its grouping
 	Reveal    bool   // reveal the first masked value at once
 	Linked    bool   // it is a cell of a layout, without arguments; see [Linked]
+	Narrowed  bool   // see [Cell.Narrowed]
 	Where     *Where // restricts a list to the rows that belong to something
 	Command   string // what the user typed to open the view, if its name alone would not open the same
 	Session   uint64 // ID of the [Session] that the view shows; 0 if it has none, or begins one

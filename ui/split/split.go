@@ -123,7 +123,11 @@ func (n *Node) Resize(pane int, axis Axis, steps int, area draw.Rect) bool {
 		}
 
 		node.Weight = (total - before) * share / (1 - share)
-		if !fit(n.divide(area, nil)) {
+		rects := n.divide(area, nil)
+		if axis == Stacked {
+			rects = widenNarrow(rects)
+		}
+		if !fit(rects) {
 			node.Weight = before
 		}
 		return node.Weight != before
@@ -135,7 +139,7 @@ func (n *Node) Resize(pane int, axis Axis, steps int, area draw.Rect) bool {
 // Arrange returns the rectangle of each pane. If one would be too small, all are stacked instead, and those without
 // the focus get one line.
 func (n *Node) Arrange(area draw.Rect, focus int) []draw.Rect {
-	rects := n.divide(area, nil)
+	rects := widenNarrow(n.divide(area, nil))
 	if fit(rects) {
 		return rects
 	}
@@ -147,6 +151,40 @@ func (n *Node) Arrange(area draw.Rect, focus int) []draw.Rect {
 			rects[i].H = area.H - len(rects) + 1
 		}
 		y += rects[i].H
+	}
+
+	return rects
+}
+
+// MoveLinesUp gives lines of the last pane to those at the top. It does nothing unless that pane has a row of its own.
+func MoveLinesUp(rects []draw.Rect, lines int) {
+	top, last := rects[0].Y, &rects[len(rects)-1]
+	if lines <= 0 || last.X != rects[0].X || last.Y == top || !fit(rects) {
+		return
+	}
+
+	last.H -= lines
+	for i := range rects {
+		if rects[i].Y == top {
+			rects[i].H += lines
+		} else {
+			rects[i].Y += lines
+		}
+	}
+}
+
+// widenNarrow lets a pane that lacks a few columns have them from a broad one at its left, rather than stack all panes.
+func widenNarrow(rects []draw.Rect) []draw.Rect {
+	const broad = MinWidth * 3 / 2
+
+	for i := 1; i < len(rects); i++ {
+		left, right := &rects[i-1], &rects[i]
+		lacking, isBeside := MinWidth-right.W, left.Y == right.Y && left.H == right.H
+
+		if lacking > 0 && isBeside && left.W-lacking >= broad {
+			left.W -= lacking
+			right.X, right.W = right.X-lacking, MinWidth
+		}
 	}
 
 	return rects

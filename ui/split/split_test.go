@@ -64,3 +64,23 @@ func TestPanesTileTheArea(t *testing.T) {
 		}
 	}
 }
+
+func TestLinesMoveUpOnlyFromAWholeRow(t *testing.T) {
+	rects := []draw.Rect{{W: 40, H: 10}, {X: 40, W: 40, H: 10}, {Y: 10, W: 80, H: 10}, {Y: 20, W: 80, H: 10}}
+	want := []draw.Rect{{W: 40, H: 14}, {X: 40, W: 40, H: 14}, {Y: 14, W: 80, H: 10}, {Y: 24, W: 80, H: 6}}
+
+	MoveLinesUp(rects[:2], 4)
+	if MoveLinesUp(rects, 4); !slices.Equal(rects, want) {
+		t.Errorf("got %v", rects)
+	}
+}
+
+func TestNarrowPaneBorrowsFromABroadOne(t *testing.T) {
+	row := &Node{Children: []*Node{{Weight: 2}, {Weight: 1}}}
+
+	for width, want := range map[int]draw.Rect{95: {X: 57, W: MinWidth, H: 20}, 94: {Y: 19, W: 94, H: 1}} {
+		if got := row.Arrange(draw.Rect{W: width, H: 20}, 0)[1]; got != want {
+			t.Errorf("at %d: got %v, want %v", width, got, want)
+		}
+	}
+}

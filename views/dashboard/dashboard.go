@@ -54,19 +54,40 @@ func newDashboard(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		return nil, errors.New(":dashboard takes only a namespace; press / to filter one of its panes")
 	}
 
-	cluster, raft, keys := builtIn(3, "faults", "apps", "pods"), builtIn(2, "members"), builtIn(2, "keys")
-	if !env.HasEtcdStatus() {
-		cluster, raft = builtIn(3, "faults", "pods"), builtIn(2, "apps")
-	}
-	if env.Lacks(views.EtcdKeys) != nil {
-		keys = builtIn(2, "events")
+	return newLayout(env, r, dashboardRows(env.HasEtcdStatus(), env.Lacks(views.EtcdKeys) == nil)), nil
+}
+
+func dashboardRows(hasRaft, hasKeys bool) []pane.Row {
+	cluster, logs := builtIn(3, "faults", "apps", "pods"), pane.Row{Weight: 11, Cells: []pane.Cell{builtIn(1, "logs")}}
+
+	if !hasRaft && !hasKeys { // messages and changes need more width than placement
+		return []pane.Row{
+			{Weight: 18, Cells: []pane.Cell{cluster, builtIn(1.5, "placement")}},
+			{Weight: 9, Cells: []pane.Cell{narrowed(4, "events"), narrowed(5, "timeline")}},
+			logs,
+		}
 	}
 
-	return newLayout(env, r, []pane.Row{
+	raft, keys := builtIn(2, "members"), builtIn(2, "keys")
+	if !hasRaft {
+		raft = narrowed(2, "events")
+	}
+	if !hasKeys {
+		keys = narrowed(2, "events")
+	}
+
+	return []pane.Row{
 		{Weight: 14, Cells: []pane.Cell{cluster, raft}},
 		{Weight: 13, Cells: []pane.Cell{builtIn(3, "placement"), keys}},
-		{Weight: 11, Cells: []pane.Cell{builtIn(1, "logs")}},
-	}), nil
+		logs,
+	}
+}
+
+func narrowed(weight float64, name string) pane.Cell {
+	cell := builtIn(weight, name)
+	cell.Narrowed = true
+
+	return cell
 }
 
 func builtIn(weight float64, names ...string) pane.Cell {

@@ -87,7 +87,7 @@ func ResourceViews() []views.View {
 			Name: k.GVR.Resource, Aliases: append(k.Short, k.GVR.GroupResource().String()), Title: k.Kind + "s",
 			On: []string{k.GVR.Resource}, Bare: !k.Namespaced, Go: k.Go, OfObject: k.OfObject,
 			RowKeys: k.Keys, Over: []keymap.Scope{keymap.Objects, keymap.Changes, keymap.Table},
-			Needs: views.Objects, Merges: true, Open: func(env *views.Env, r pane.Ref) (pane.Pane, error) { return NewResource(env, r, k, false) },
+			Needs: views.Objects, Merges: true, Open: k.newPane,
 		})
 	}
 	return append(out, views.View{

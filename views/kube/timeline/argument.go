@@ -165,7 +165,7 @@ func parseObject(env *views.Env, ref *pane.Ref, arg views.ObjectArg) error {
 
 // queryOf returns what a pane is about, and its name for the title.
 func queryOf(ref pane.Ref, parsed options) (history.Query, string) {
-	query := history.Query{Namespace: ref.Namespace, Since: parsed.since, Dependencies: parsed.dependencies}
+	query := history.Query{Namespace: ref.Namespace, Since: parsed.since, Dependencies: parsed.dependencies, Unasked: ref.Narrowed}
 	object := ref.Object
 
 	switch {
@@ -174,7 +174,7 @@ func queryOf(ref pane.Ref, parsed options) (history.Query, string) {
 	case object.Kind == kube.AppKind:
 		query.App = object.Name
 		return query, "app/" + object.Name
-	case object.GVR == kinds.Namespaces():
+	case object.GVR == kinds.Namespaces() && !query.Unasked: // that lists every kind
 		query.Namespace = object.Name
 		return query, object.Name
 	}

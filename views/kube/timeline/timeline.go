@@ -26,20 +26,30 @@ import (
 
 const dependenciesKey keymap.Intent = "timeline.dependencies"
 
+// keyed is a timeline, on its own or linked.
+type keyed interface {
+	pane.Pane
+	Authors() *kube.Authors
+	toggleFullDiff() tea.Cmd
+	goToObject() tea.Cmd
+	toggleDependencies() tea.Cmd
+	toggleSources() tea.Cmd
+}
+
 // View declares :timeline.
 func View() views.View {
 	return views.View{
 		Name: "timeline", Help: "what changed, when and by which manager", Title: "Timeline",
 		Whole: true, Needs: views.Objects, Arg: parseArgument,
 		Keys: []views.Key{
-			views.NewKey("timeline.diff", "d", "full diff", (*timelinePane).toggleFullDiff).Hinted().OnRow(),
-			kube.AuthorsKey[*timelinePane]("timeline.users"),
+			views.NewKey("timeline.diff", "d", "full diff", keyed.toggleFullDiff).Hinted().OnRow(),
+			kube.AuthorsKey[keyed]("timeline.users"),
 			kube.RevertKey(),
 			kube.RestoreKey("restore this version").Hinted(),
 			kube.TravelKey(),
-			views.NewKey("timeline.object", "o", "go to object", (*timelinePane).goToObject).OnRow(),
-			views.NewKey(dependenciesKey, "D", "toggle dependencies", (*timelinePane).toggleDependencies).Hinted(),
-			views.NewKey("timeline.sources", "i", "sources", (*timelinePane).toggleSources).Hinted(),
+			views.NewKey("timeline.object", "o", "go to object", keyed.goToObject).OnRow(),
+			views.NewKey(dependenciesKey, "D", "toggle dependencies", keyed.toggleDependencies).Hinted(),
+			views.NewKey("timeline.sources", "i", "sources", keyed.toggleSources).Hinted(),
 		},
 		ObjectKeys: []views.Key{{
 			Key: keymap.Key{Keys: kube.TimelineKeys, Help: "timeline"},
@@ -83,6 +93,18 @@ type timelinePane struct {
 const sideBySideWidth = 236
 
 func newTimeline(env *views.Env, ref pane.Ref) (pane.Pane, error) {
+	p, err := newPane(env, ref)
+	if err != nil {
+		return nil, err
+	}
+
+	if ref.Narrowed {
+		return &linkedTimeline{timelinePane: p, cell: ref}, nil
+	}
+	return p, nil
+}
+
+func newPane(env *views.Env, ref pane.Ref) (*timelinePane, error) {
 	parsed, _, err := cutOptions(ref.Command, env.AsOf())
 	if err != nil {
 		return nil, err
@@ -103,9 +125,14 @@ func newTimeline(env *views.Env, ref pane.Ref) (pane.Pane, error) {
 	p.query, p.subject = queryOf(ref, parsed)
 	p.tracker = history.NewTracker(env.History(), p.query)
 
+	cols := columns(env, p.users)
+	if ref.Narrowed {
+		cols = narrowColumns(cols)
+	}
+
 	p.Pane, err = list.New(env, ref, list.Spec{
 		One:     "change",
-		Columns: columns(env, p.users),
+		Columns: cols,
 		Order:   newestFirst,
 		Parent:  parentOf,
 		Rows:    p.board.source.Open,
@@ -121,8 +148,15 @@ func newTimeline(env *views.Env, ref pane.Ref) (pane.Pane, error) {
 }
 
 func (p *timelinePane) describeEmpty(state feed.State) string {
+	if p.awaitsSelection() {
+		return "Select a row to see its changes. :timeline lists all."
+	}
 	if state.Phase != feed.Live {
 		return cmp.Or(state.Why, "loading…")
+	}
+
+	if p.query.Unasked {
+		return kube.NothingFound("No changes found. " + unaskedNote)(state)
 	}
 
 	return kube.NothingFound("No changes found. " + strings.Join(p.shown.Notes, " "))(state)
@@ -130,10 +164,13 @@ func (p *timelinePane) describeEmpty(state feed.State) string {
 
 // Open implements Pane.
 func (p *timelinePane) Open() {
+	if p.awaitsSelection() {
+		p.board.source.Set(feed.State{Phase: feed.Live})
+	}
 	p.Pane.Open()
 
-	if p.stop == nil {
-		if !p.collected { // returning to the pane does not undo a stop in :sessions
+	if p.stop == nil && !p.awaitsSelection() {
+		if !p.collected && !p.query.Unasked { // returning to the pane does not undo a stop in :sessions
 			p.Env.CollectHistory(p.query.Selection())
 			p.collected = true
 		}
