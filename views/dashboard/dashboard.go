@@ -68,9 +68,9 @@ func dashboardRows(hasRaft, hasKeys bool) []pane.Row {
 		}
 	}
 
-	raft, keys := builtIn(2, "members"), builtIn(2, "keys")
+	raft, keys := builtIn(1.5, "members"), builtIn(2, "keys")
 	if !hasRaft {
-		raft = narrowed(2, "events")
+		raft = narrowed(1.5, "events")
 	}
 	if !hasKeys {
 		keys = narrowed(2, "events")
