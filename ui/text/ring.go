@@ -33,6 +33,9 @@ func (l *Line) String() string {
 	return s
 }
 
+// Continues reports whether the line belongs to the record of an earlier one.
+func (l *Line) Continues() bool { return l.above > 0 }
+
 // size returns the approximate size of the line in memory, in bytes.
 func (l *Line) size() int {
 	const line = 96

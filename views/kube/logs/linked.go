@@ -65,12 +65,13 @@ func (p *logsPane) whyIdle() string {
 	return ""
 }
 
-// Summary implements pane.Summarizer, with the newest line.
+// Summary implements pane.Summarizer, with the first line of the newest record.
 func (p *logsPane) Summary() []draw.Span {
 	const nameWidth = 20
 
-	for i := p.ring.End(); i > p.ring.First() && p.ring.End()-i < linkedTail; i-- {
-		if line := p.ring.At(i - 1); !line.Marker && line.Text != "" {
+	oldest := p.ring.End() - uint64(min(p.ring.Len(), linkedTail))
+	for i := p.ring.End(); i > oldest; i-- {
+		if line := p.ring.At(i - 1); !line.Marker && line.Text != "" && (!line.Continues() || i == oldest+1) {
 			name := draw.Span{Text: safe.Sprintf("%s ", draw.Apart(p.shortScope(), nil, nameWidth)), Style: theme.Strong}
 			return Readable([]draw.Span{name}, line, false)
 		}

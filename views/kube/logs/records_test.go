@@ -135,3 +135,13 @@ func TestFieldsAreRememberedForTheWorkload(t *testing.T) {
 	ask.Answer("")
 	testviews.MustSay(t, open("web-5c6d7f8b9c-zzzzz").frame(), all)
 }
+
+func TestSummaryQuotesTheStartOfARecord(t *testing.T) {
+	p := logPane(10)
+	p.take(podlogs.Line{Text: "panic: no prices"})
+	p.take(podlogs.Line{Text: "exit status 2", Continues: true})
+
+	if got := p.Summary()[1].Text.String(); got != "panic: no prices" {
+		t.Errorf("it quotes %q", got)
+	}
+}
