@@ -3,7 +3,6 @@ package overview
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -104,17 +103,12 @@ func (f *frame) graphed() bool {
 
 // hasTrend reports whether a higher graph would show more than a flat line, or the user has chosen its range.
 func (f *frame) hasTrend() bool {
-	const visibleShare = 0.05 // of the scale
-
 	all, _ := f.amounts()
 	varies := func(m measure) bool {
-		values := slices.DeleteFunc(slices.Clone(m.past(f.history)), math.IsNaN)
-		if len(values) == 0 {
-			return false
-		}
+		graph := f.graphOf(m)
+		graph.Marks = []chart.Mark{{Value: float64(m.of(all.allocatable))}} // for the scale
 
-		peak := slices.Max(values)
-		return peak-slices.Min(values) > visibleShare*max(peak, float64(m.of(all.allocatable)))
+		return !graph.Flat()
 	}
 
 	return f.graphed() && (f.env.GraphSpan() > 0 || varies(cpu) || varies(memory))

@@ -267,6 +267,7 @@ func (p *preview) Draw(a draw.Area, focused bool) {
 // reason; otherwise the log is last. Graphs get the room that these leave.
 func (p *preview) lay(w, h int) laid {
 	t := sheet{w: max(w, 1), now: p.env.AsOf(), airy: h > 20 || w >= besideLog && h > 12}
+	t.crowded = p.log.Len() > h/4 && p.env.GraphSpan() == 0 // who has chosen a range has asked for plots
 	p.trouble(&t)
 	if p.at.IsZero() {
 		if p.listed.row != nil {
@@ -343,7 +344,7 @@ func (p *preview) layInTwo(t sheet, title string, graphs []chart.Graph, w, h int
 	t.list(p.about.facts, h-len(t.lines))
 	t.gap()
 	p.about.listEvents(&t, p.opened.Object, h-len(t.lines)-1)
-	right := sheet{w: w - x, now: t.now}
+	right := sheet{w: w - x, now: t.now, crowded: t.crowded}
 	switch {
 	case title == "":
 		right.draw(graphs, h, 3*graphH)

@@ -54,10 +54,11 @@ const mostGauge = 52
 
 // sheet arranges text in lines of a given width.
 type sheet struct {
-	w     int
-	airy  bool // there is space for blank lines
-	now   time.Time
-	lines []previewLine
+	w       int
+	airy    bool // there is space for blank lines
+	crowded bool // the log can use the room of flat graphs
+	now     time.Time
+	lines   []previewLine
 }
 
 // gap adds a blank line between two parts, if there is space.
@@ -103,6 +104,9 @@ func (t *sheet) draw(all []chart.Graph, room, most int) {
 	}
 	if n == 0 || room < leastGraphH || t.w < g.columns*leastGraphW {
 		return
+	}
+	if _, plotted := chart.SplitFlat(all); len(plotted) == 0 && t.crowded {
+		g.h, g.columns = n, 1
 	}
 	t.gap()
 	t.lines = append(t.lines, previewLine{graphs: g})

@@ -93,3 +93,13 @@ func TestLowPreviewHasGraphs(t *testing.T) {
 	frame := testviews.Frame(measuredPreview(t, measuredShop(t), shopPod("web-1")), 118, 10)
 	testviews.MustSay(t, frame, "CPU 100m, 20% of limit", "Memory 150Mi, 75% of limit", "Requests", "listening")
 }
+
+func TestFlatGraphsLeaveTheirRoomToTheLog(t *testing.T) {
+	srv := measuredShop(t)
+	srv.Set(shopPath+"pods/web-1/log", strings.Repeat("2026-11-21T09:59:47Z listening\n", 30))
+
+	frame := testviews.Frame(measuredPreview(t, srv, shopPod("web-1")), 70, 50)
+	if testviews.MustSay(t, frame, "20% of limit (flat)"); strings.Count(frame, "listening") != 30 {
+		t.Errorf("the log is cut:\n%s", frame)
+	}
+}
