@@ -19,13 +19,13 @@ import (
 
 // A later release adds a view and keys that the user already has for something else.
 func TestUsersOwnWinOverLaterAdditions(t *testing.T) {
-	f, err := startWith(t, "k9s: none\naliases: {costs: pods -A, pods: pods -A | events, dp: deployments.apps}\nkeys: {pods.logs: Q}\nhotkeys: {f5: nodes}")
+	f, err := startWith(t, "k9s: none\naliases: {costs: pods -A, pods: pods -A | events, dp: deployments.apps}\nkeys: {pods.logs: f7}\nhotkeys: {f5: nodes}")
 	if err != nil {
 		t.Fatal(err)
 	}
 	later := append(app.Views(), views.View{Name: "costs", Help: "what things cost"})
 	screen := ui.Keys()
-	for _, key := range []string{"Q", "f5", "f6"} {
+	for _, key := range []string{"f7", "f5", "f6"} {
 		screen = append(screen, keymap.Binding{Scope: keymap.Global, Keys: []string{key}, Intent: keymap.Intent("global.later-" + key), Help: "new", Group: "Later", Hint: true})
 	}
 	keys, err := views.KeyMap(later, screen, f.config.keys...)
@@ -33,18 +33,18 @@ func TestUsersOwnWinOverLaterAdditions(t *testing.T) {
 		t.Fatal(err)
 	}
 	onPods := []keymap.Scope{keymap.On("pods"), keymap.Global}
-	if b, _ := keys.Lookup(onPods, "Q"); b.Intent != "pods.logs" || slices.ContainsFunc(keys.Hints(onPods), func(b keymap.Binding) bool { return b.Intent == "global.later-Q" }) {
-		t.Errorf("Q on a pod is %s, and the footer has %v", b.Intent, keys.Hints(onPods))
+	if b, _ := keys.Lookup(onPods, "f7"); b.Intent != "pods.logs" || slices.ContainsFunc(keys.Hints(onPods), func(b keymap.Binding) bool { return b.Intent == "global.later-f7" }) {
+		t.Errorf("f7 on a pod is %s, and the footer has %v", b.Intent, keys.Hints(onPods))
 	}
-	if b, _ := keys.Lookup(onPods[1:], "Q"); b.Intent != "global.later-Q" {
-		t.Errorf("Q elsewhere is %s", b.Intent)
+	if b, _ := keys.Lookup(onPods[1:], "f7"); b.Intent != "global.later-f7" {
+		t.Errorf("f7 elsewhere is %s", b.Intent)
 	}
 	s := f.config.k9sIn(cluster.Identity{})
 	s.Plugins = []k9s.Plugin{{Name: "wins", ShortCut: "F6", Scopes: []string{"all"}}, {Name: "gives-way", ShortCut: "l", Scopes: []string{"pods"}}}
 	s = f.config.over(s)
 	want := []string{
 		`:costs is your alias for :pods -A; for the built-in command, use :\costs`,
-		"Q (your key for pods.logs) overrides the default binding for global.later-Q (new)",
+		"f7 (your key for pods.logs) overrides the default binding for global.later-f7 (new)",
 		"f5 (your hotkey for :nodes) overrides the default binding for global.later-f5 (new)",
 		"f6 (your plugin wins) overrides the default binding for global.later-f6 (new)",
 	}

@@ -35,7 +35,7 @@ func TestSynchronizedOutput(t *testing.T) {
 					t.Fatal(err)
 				}
 				want := key == "?"
-				if _, err := x.Wait(time.Minute, "the help", func(s *pty.Screen) bool { return s.Contains("Esc closes") == want }); err != nil {
+				if _, err := x.Wait(time.Minute, "the help", func(s *pty.Screen) bool { return s.Contains("Esc closes") == want && !s.Synchronized }); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -47,8 +47,8 @@ func TestSynchronizedOutput(t *testing.T) {
 				t.Errorf("used: %v, want %v", got, c.usage)
 			}
 			x.Look(func(s *pty.Screen) {
-				if c.usage != (s.Frames > 0) || s.Synchronized {
-					t.Errorf("%d synchronized updates, and one is open: %v", s.Frames, s.Synchronized)
+				if c.usage != (s.Frames > 0) {
+					t.Errorf("%d synchronized updates", s.Frames)
 				}
 			})
 			if err := x.Send("\x03"); err != nil {
