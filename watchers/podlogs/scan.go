@@ -55,6 +55,7 @@ type Scan struct {
 
 	mu      sync.Mutex
 	covered Covered
+	listed  map[string]map[string]bool // the pods of each context whose list is complete, as namespace/name
 }
 
 // Covered is what a [Scan] has read so far. Its texts are untrusted.
@@ -65,6 +66,7 @@ type Covered struct {
 	Matches          int
 	Bytes            int64
 	Skipped          int64 // older lines of saved logs
+	Undated          bool  // a log has no timestamps, so Since does not apply to it
 
 	// The logs begin between these times: the kubelet serves nothing from before a rotation.
 	FirstStart, LastStart time.Time
@@ -96,6 +98,12 @@ func (s *Scan) Covered() Covered {
 	return s.covered
 }
 
+// IsGone reports whether a pod is known to be no longer among the targets. Call it after Run has returned.
+func (s *Scan) IsGone(context, namespace, pod string) bool {
+	pods, known := s.listed[context]
+	return known && !pods[namespace+"/"+pod]
+}
+
 func (s *Scan) cover(change func(*Covered)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -112,6 +120,7 @@ type scanJob struct {
 // Run returns when all logs are read, or ctx has ended. Each container is then either read or a gap.
 func (s *Scan) Run(ctx context.Context, owner *run.Group) {
 	var jobs []scanJob
+	s.listed = map[string]map[string]bool{}
 
 	uncancelled := context.WithoutCancel(ctx) // the remaining work then fails at once, and is reported
 
@@ -136,7 +145,16 @@ func (s *Scan) plan(ctx context.Context, target *Target) (jobs []scanJob) {
 	if list.state.Partial {
 		s.addGap(Gap{Of: target.Context, Why: list.state.Why, Kind: NotCollected})
 	}
-	s.cover(func(c *Covered) { c.Pods += list.pods })
+
+	pods := map[string]bool{}
+	for _, container := range list.containers {
+		pods[container.namespace+"/"+container.pod] = true
+	}
+	s.cover(func(c *Covered) {
+		if c.Pods += list.pods; !list.state.Partial {
+			s.listed[target.Context] = pods
+		}
+	})
 
 	tail := s.Tail
 	if s.SharedTail {
@@ -215,7 +233,10 @@ func (s *Scan) readRun(ctx context.Context, job scanJob, alreadyRead time.Time) 
 
 	sieve.endRecord()
 	report()
-	s.cover(func(c *Covered) { c.Skipped += skipped })
+	s.cover(func(c *Covered) {
+		c.Skipped += skipped
+		c.Undated = c.Undated || start.IsZero() && line.Text != ""
+	})
 
 	return start, cmp.Or(stopped, err)
 }

@@ -116,7 +116,7 @@ func (p *logsPane) about() (text string, style theme.Style) {
 	}
 	if !p.single() {
 		if p.pods > 0 {
-			text = kube.JoinDotted(text, figure.Plural(p.pods, "pod"))
+			text = kube.JoinDotted(text, p.countFollowed())
 		}
 		if p.waiting > 0 {
 			text += fmt.Sprintf(", %s more queued (stream limit reached)", figure.Count(p.waiting))
@@ -145,6 +145,14 @@ func (p *logsPane) saidDisplay() string {
 	return kube.JoinDotted("S searches older lines", said)
 }
 
+func (p *logsPane) countFollowed() string {
+	if p.pods+p.waiting < p.matching { // the others have not started, or have ended
+		return figure.Count(p.pods) + " of " + figure.Plural(p.matching, "pod")
+	}
+
+	return figure.Plural(p.pods, "pod")
+}
+
 // keyHint names the keys for which the footer has no room.
 func (p *logsPane) keyHint() string {
 	if p.Expr.IsEmpty() {
@@ -171,6 +179,8 @@ func (p *logsPane) whyUnfollowed() string {
 	switch {
 	case p.matching == 0 && w != nil:
 		return cmp.Or(w.None, w.Label+" has no pods.")
+	case p.matching == 0 && p.Opened.Named && !watchers.Several(p.opts.Namespace): // kubectl takes a pod's name there
+		return fmt.Sprintf("No pods in namespace %s. For a pod, use pod/%[1]s.", p.opts.Namespace)
 	case p.matching == 0:
 		return "No pods" + kube.InWords(p.opts.Namespace) + "."
 	case p.state.Doing == "ended":

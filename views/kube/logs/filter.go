@@ -3,6 +3,7 @@ package logs
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -60,6 +61,9 @@ func parseLineFilter(expr string) (f lineFilter, err error) {
 				c.level = logline.ParseLevel(c.value)
 			}
 			c.quantity, c.numeric = logline.ParseQuantity(c.value)
+			if c.numeric && c.orders() && strings.Contains(c.value, ",") {
+				return f, fmt.Errorf("filter %q: a number has no comma; example: took>0.5s", w)
+			}
 			f.fields = append(f.fields, c)
 			continue
 		}

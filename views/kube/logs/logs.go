@@ -43,8 +43,7 @@ type logsPane struct {
 	matching   int      // pods, if these are several, with or without a log
 	pods       int      // those that are followed
 	waiting    int      // pods, or containers of a single one, that are not followed, as too many others are
-	ring       *text.Ring
-	view       *text.LogView
+	buffer              // on screen
 	state      feed.State
 	dropped    uint64 // lines that the stream had no room for
 	before     uint64 // lines that the ring had dropped when the stream began
@@ -57,12 +56,11 @@ type logsPane struct {
 	onDisk     bool       // the log is read from the files on this node
 	raw        bool       // lines are shown as they were written
 	chosen     unfolded
-	selected   pane.Object // that it is linked to
-	retried    []time.Time // since that was selected
-	idle       string      // see whyIdle
-	writers    writers
+	selected   pane.Object         // that it is linked to
+	retried    []time.Time         // since that was selected
+	idle       string              // see whyIdle
 	fields     map[string][]string // the chosen keys, by workload
-	search     *logSearch          // whose results replace the stream; nil if there is none
+	search     *logSearch          // whose results are shown while the stream goes on; nil if there is none
 }
 
 // logSource is the log of one pod, or those of several.
@@ -138,9 +136,8 @@ func (p *logsPane) files() string {
 
 func newLogs(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	Scope(&r)
-	p := &logsPane{env: env, ring: text.NewRing(logLines, logBytes)}
-	p.view = text.NewLogView(env.Theme, p.ring)
-	p.view.SetPaint(p.paint)
+	p := &logsPane{env: env}
+	p.buffer = p.newBuffer()
 	p.aim(r)
 	return p, p.SetFilter(r.Filter)
 }
@@ -213,8 +210,9 @@ func (p *logsPane) setOptions() podlogs.SetOptions {
 
 // follow follows the log or stays where it is, also once the filter is cleared.
 func (p *logsPane) follow(on bool) {
-	p.view.SetFollow(on)
-	p.unfiltered = p.view.Place()
+	if p.view.SetFollow(on); p.search == nil {
+		p.unfiltered = p.view.Place()
+	}
 }
 
 // empty makes room for a stream, which begins with the tail again: nothing of it is dropped yet.
@@ -240,16 +238,19 @@ func (p *logsPane) Close() {
 
 func (p *logsPane) reopen() {
 	p.Close()
-	if p.search != nil {
-		p.search, p.around = nil, 0
-	}
+	p.leaveSearch()
 	p.Open()
 }
 
 func (p *logsPane) Sync() bool {
+	changed := p.syncStream()
 	if p.search != nil {
 		return p.syncSearch()
 	}
+	return changed
+}
+
+func (p *logsPane) syncStream() bool {
 	if p.idle != "" && p.idle != p.whyIdle() { // the API server is back
 		p.reopen()
 		return true
@@ -300,11 +301,15 @@ func (p *logsPane) count() bool {
 
 // take adds a line. A note is drawn across the pane, so that nobody takes it for a line of the log.
 func (p *logsPane) take(l podlogs.Line) {
+	live := &p.buffer
+	if p.search != nil {
+		live = &p.search.live
+	}
 	if !l.Note {
-		p.writers.append(p.ring, &l, p.line(l))
+		live.writers.append(live.ring, &l, p.line(l))
 		return
 	}
-	p.ring.Append(text.Line{Marker: true, Text: p.noteText(l)})
+	live.ring.Append(text.Line{Marker: true, Text: p.noteText(l)})
 }
 
 func (p *logsPane) noteText(l podlogs.Line) string {
@@ -374,13 +379,13 @@ func (p *logsPane) SetFilter(expr string) error {
 		return err
 	}
 	if p.search != nil && whole.String() != p.Expr.String() { // its results say nothing about another filter
-		p.reopen()
+		p.leaveSearch()
 	}
 	if p.Expr.IsEmpty() {
 		p.unfiltered = p.view.Place()
 	}
 	p.Expr, p.lines = whole, f
-	p.view.SetEmpty(safe.Sprintf("no loaded line matches /%s", whole))
+	p.view.SetEmpty(safe.Sprintf("no loaded line matches /%s%s", whole, p.filterAdvice()))
 	p.sift()
 	if whole.IsEmpty() {
 		p.view.Return(p.unfiltered)

@@ -22,7 +22,7 @@ import (
 
 func logPane(lines int) *logsPane {
 	env := &views.Env{Process: &views.Process{Theme: theme.New(theme.Options{}), Now: time.Now}, Hub: &watchers.Hub{}}
-	p := &logsPane{env: env, Filtered: views.Filtered{Opened: pane.Ref{View: "logs", Object: pane.Object{Namespace: "shop", Name: "web-0"}}}, ring: text.NewRing(lines, logBytes), opts: podlogs.Options{Pod: "web-0"}}
+	p := &logsPane{env: env, Filtered: views.Filtered{Opened: pane.Ref{View: "logs", Object: pane.Object{Namespace: "shop", Name: "web-0"}}}, buffer: buffer{ring: text.NewRing(lines, logBytes)}, opts: podlogs.Options{Pod: "web-0"}}
 	p.view = text.NewLogView(env.Theme, p.ring)
 	return p
 }

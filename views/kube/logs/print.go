@@ -108,6 +108,12 @@ func (p *logsPane) printOnce(ctx context.Context, o PrintOptions, out *recordWri
 	if covered.Pods == 0 && len(failures) == 0 {
 		warnings = append(warnings, p.whyUnfollowed())
 	}
+	if advice := p.filterAdvice(); covered.Matches == 0 && advice != "" {
+		warnings = append(warnings, "no line matches /"+p.Expr.String()+advice)
+	}
+	if covered.Undated && !o.Since.IsZero() {
+		warnings = append(warnings, "--since does not apply to logs without timestamps")
+	}
 	if scan.SharedTail && covered.Skipped > 0 {
 		warnings = append(warnings, "tail only, "+figure.Plural(int(covered.Skipped), "older line")+" omitted: --tail=-1 prints all")
 	}

@@ -145,3 +145,23 @@ func TestSummaryQuotesTheStartOfARecord(t *testing.T) {
 		t.Errorf("it quotes %q", got)
 	}
 }
+
+func TestMistypedFiltersAreExplained(t *testing.T) {
+	p := logPane(10)
+	p.opts.Namespace = "shop"
+	p.env.Resource = func(name string) (pane.Object, bool, bool) { return pane.Object{}, true, name == "deploy" }
+
+	for expr, want := range map[string]string{
+		"took > 500ms": "; a condition has no spaces: took>500ms",
+		"deploy/web":   "; for the logs of that object, use logs deploy/shop/web",
+		"api/cart":     "",
+	} {
+		if p.mustFilter(t, expr); p.filterAdvice() != want {
+			t.Errorf("/%s: %q", expr, p.filterAdvice())
+		}
+	}
+
+	if p.SetFilter("took>0,5s") == nil {
+		t.Error("0,5s is taken for 0")
+	}
+}

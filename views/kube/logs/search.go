@@ -2,6 +2,7 @@ package logs
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
@@ -26,11 +27,14 @@ const (
 // logSearch is a search of all that the kubelets have, as the pane has last seen it.
 type logSearch struct {
 	*podlogs.Search
+	scan  *podlogs.Scan
 	began time.Time
+	live  buffer // of the stream
 
 	phase   podlogs.SearchPhase
 	covered podlogs.Covered
 	unread  []string // see describeGaps
+	noLog   []string
 	shown   *podlogs.Found
 }
 
@@ -72,18 +76,33 @@ func (p *logsPane) startSearch(limit int64) {
 	scan := p.newScan()
 	scan.Runs, scan.Context = podlogs.BothRuns, searchContext
 
-	p.Close()
-	p.around = 0
-	p.emptyForResults()
-	p.search = &logSearch{Search: podlogs.StartSearch(p.env.Group, scan, limit), began: p.env.Now(), shown: &podlogs.Found{}}
+	p.leaveSearch()
+	p.fold()
+	p.search = &logSearch{
+		Search: podlogs.StartSearch(p.env.Group, scan, limit), scan: scan, began: p.env.Now(), live: p.buffer, shown: &podlogs.Found{},
+	}
+	p.show(p.newBuffer())
 }
 
-// emptyForResults lets each pod keep its colour.
-func (p *logsPane) emptyForResults() {
-	names := p.names
-	p.empty()
-	p.names = names
-	p.follow(true)
+// leaveSearch returns to the stream's lines, which may be all that is left of deleted pods.
+func (p *logsPane) leaveSearch() {
+	if search := p.search; search != nil {
+		search.Cancel()
+		p.fold()
+		p.search = nil
+		p.show(search.live)
+		p.Open() // if the pane was closed meanwhile
+	}
+}
+
+// show keeps the display settings.
+func (p *logsPane) show(next buffer) {
+	next.view.SetWrap(p.view.Wrapped())
+	next.view.SetTimes(p.view.Times())
+	next.view.SetHighlight(p.lines.text.Places())
+
+	p.buffer, p.around = next, 0
+	p.sift()
 }
 
 func (p *logsPane) stopSearch() bool {
@@ -91,7 +110,7 @@ func (p *logsPane) stopSearch() bool {
 	case p.search == nil:
 		return false
 	case p.search.Phase() == podlogs.Ended:
-		p.reopen()
+		p.leaveSearch()
 	default:
 		p.search.Cancel()
 	}
@@ -104,8 +123,8 @@ func (p *logsPane) syncSearch() bool {
 	changed := s.phase == podlogs.Searching
 
 	phase, covered := s.Phase(), s.Covered() // in this order, so that an ended search is complete
-	if len(covered.Gaps) != len(s.covered.Gaps) {
-		s.unread = describeGaps(covered.Gaps, 2, podlogs.NotCollected, podlogs.Failed)
+	if phase == podlogs.Ended && s.phase != phase {
+		s.describeGaps(covered)
 	}
 	changed = changed || phase != s.phase || covered.Bytes != s.covered.Bytes
 	s.phase, s.covered = phase, covered
@@ -113,18 +132,33 @@ func (p *logsPane) syncSearch() bool {
 	// New results are sorted in among the others, which would move the lines that somebody is reading.
 	if found := s.Found(); found != s.shown && (p.view.Following() || phase != podlogs.Searching) {
 		s.shown, changed = found, true
-		p.emptyForResults()
+		p.fold()
+		p.ring.Clear()
+		p.writers = writers{}
+		p.sift()
+		p.view.SetFollow(true)
 
 		for _, line := range found.Lines {
-			p.take(line)
+			p.writers.append(p.ring, &line, p.line(line))
 		}
 	}
 
 	return changed || p.view.Filtering()
 }
 
+func (s *logSearch) describeGaps(covered podlogs.Covered) {
+	gaps := slices.Clone(covered.Gaps)
+	for writer := range s.live.writers.last {
+		if s.scan.IsGone(writer.context, writer.namespace, writer.pod) {
+			gaps = append(gaps, podlogs.Gap{Of: writer.pod + "/" + writer.container, Why: "pods that are gone (Esc has their lines)", Kind: podlogs.Failed})
+		}
+	}
+
+	s.unread, s.noLog = describeGaps(gaps, 1, podlogs.NotCollected, podlogs.Failed), describeGaps(gaps, 1, podlogs.NoLog)
+}
+
 func (s *logSearch) state() feed.State {
-	doing := [...]string{podlogs.Searching: "searching", podlogs.Paused: "paused", podlogs.Ended: "searched at " + figure.Clock(s.began)}
+	doing := [...]string{podlogs.Searching: "searching", podlogs.Paused: "paused", podlogs.Ended: "at " + figure.Clock(s.began)}
 	return feed.State{Phase: feed.Live, Doing: doing[s.phase]}
 }
 
@@ -167,6 +201,9 @@ func (s *logSearch) status() (lines []statusLine) {
 	if len(s.unread) > 0 {
 		lines = append(lines, statusLine{"incomplete: " + figure.Some(s.unread, 1), theme.Warn})
 	}
+	if len(s.noLog) > 0 {
+		lines = append(lines, statusLine{s.noLog[0], theme.Dim})
+	}
 	if s.shown.Partial {
 		lines = append(lines, statusLine{"only the newest matches are shown: narrow the filter, or use fathom print logs", theme.Warn})
 	}
@@ -207,8 +244,10 @@ func (p *logsPane) drawSearch(a draw.Area, focused bool) {
 	case p.ring.Len() > 0:
 		p.view.Draw(a.Sub(draw.Rect{W: a.W(), H: height}), focused)
 	case p.search.covered.Matches > 0: // they are about to arrive, or were cleared
+	case p.search.phase == podlogs.Ended && p.search.covered.Read == 0 && p.search.covered.Bytes == 0:
+		list.Sentence(a, 0, height, theme.Warn, "Nothing was searched. S tries again.")
 	case p.search.phase == podlogs.Ended:
-		list.Sentence(a, 0, height, theme.Dim, "No match for /"+p.Expr.String()+" in what was searched.")
+		list.Sentence(a, 0, height, theme.Dim, "No match for /"+p.Expr.String()+" in what was searched"+p.filterAdvice()+".")
 	default:
 		list.Sentence(a, 0, height, theme.Dim, "No match yet.")
 	}

@@ -146,3 +146,17 @@ func TestSearchKeepsTheNewestMatches(t *testing.T) {
 		}
 	})
 }
+
+func TestSearchKeepsTheLinesOfDeletedPods(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := paneOfLogs(t, "needle", map[string]string{"app": stamped(1, "hay"), "late": waiting})
+		p.Open()
+		p.take(podlogs.Line{Namespace: "shop", Pod: "old", Container: "app", Text: "the last needle"})
+
+		p.searchOlder()
+		testviews.MustSay(t, p.settled(), "No match", "(Esc has their lines): old/app", "not started, so there is no log: x/late")
+
+		p.Stop()
+		testviews.MustSay(t, p.settled(), "the last needle")
+	})
+}

@@ -11,6 +11,21 @@ import (
 // tailArrival is how soon after the first line the tails have arrived, whatever the clocks of their nodes say.
 const tailArrival = 2 * time.Second
 
+// buffer is the lines of a stream or of a search.
+type buffer struct {
+	ring    *text.Ring
+	view    *text.LogView
+	writers writers
+}
+
+func (p *logsPane) newBuffer() buffer {
+	ring := text.NewRing(logLines, logBytes)
+	view := text.NewLogView(p.env.Theme, ring)
+	view.SetPaint(p.paint)
+
+	return buffer{ring: ring, view: view}
+}
+
 // writers are the containers whose lines are in a ring.
 type writers struct {
 	last   map[logName]uint64 // the number of each one's newest line
