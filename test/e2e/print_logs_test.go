@@ -43,4 +43,10 @@ func TestPrintLogsAccountsForEveryContainer(t *testing.T) {
 	if !slices.Equal(lines, []line{{"web", "web"}, {"web", "web"}}) {
 		t.Errorf("it prints %v", lines)
 	}
+
+	c.Kubectl(t, "-n", ns, "expose", "pod", "web", "--port=80")
+	out, said, _ = testcluster.Print(t, c.Env(t), "logs", "svc/web", "-n", ns, "--tail=1", "--columns=pod")
+	if !strings.Contains(out, "web") || strings.Contains(out, "other") {
+		t.Errorf("for the Service, it prints\n%s%s", out, said)
+	}
 }

@@ -66,7 +66,7 @@ func LogsOfObject(o pane.Object) (pane.Ref, error) {
 
 	r := podsOfOwner(o)
 	if _, ok := WorkloadOf(r); !ok {
-		return pane.Ref{}, fmt.Errorf(":logs requires a pod, a built-in workload or -l SELECTOR, not %s/%s", o.Kind, o.Name)
+		return pane.Ref{}, fmt.Errorf(":logs requires a pod, a built-in workload, a Service or -l SELECTOR, not %s/%s", o.Kind, o.Name)
 	}
 
 	r.View = "logs"

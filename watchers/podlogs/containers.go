@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"fathom/internal/coverage"
@@ -40,15 +42,25 @@ func listContainers(ctx context.Context, hub *watchers.Hub, pod string, opt SetO
 		return list, err
 	}
 
+	selector, err := opt.readSelector(ctx, hub)
+	if err != nil {
+		return list, err
+	}
+
 	pods, err := awaitPods(ctx, hub, opt)
 	if err != nil {
 		return list, err
 	}
 
-	list.pods, list.state = pods.Len(), list.state.With(pods.State.Gap("pods"))
+	list.state = list.state.With(pods.State.Gap("pods"))
 
 	for _, row := range pods.All() {
 		pod := row.(*kinds.PodRow)
+		if !selector.Matches(pod.Labels) {
+			continue
+		}
+
+		list.pods++
 		names := podContainers(pod)
 
 		for _, name := range names {
@@ -60,6 +72,24 @@ func listContainers(ctx context.Context, hub *watchers.Hub, pod string, opt SetO
 	}
 
 	return list, nil
+}
+
+// readSelector returns that of the Service or, without one, a selector of everything.
+func (opt SetOptions) readSelector(ctx context.Context, hub *watchers.Hub) (labels.Selector, error) {
+	if opt.Service == "" {
+		return labels.Everything(), nil
+	}
+
+	service, err := hub.Object(ctx, kinds.Services(), opt.Namespace, opt.Service)
+	if err != nil {
+		return nil, err
+	}
+
+	selector, _, _ := unstructured.NestedStringMap(service.Object, "spec", "selector")
+	if len(selector) == 0 {
+		return nil, fmt.Errorf("service %s has no selector, and so no pods", opt.Service)
+	}
+	return labels.SelectorFromSet(selector), nil
 }
 
 func awaitPods(ctx context.Context, hub *watchers.Hub, opt SetOptions) (*feed.Snapshot, error) {

@@ -8,7 +8,10 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"k8s.io/apimachinery/pkg/labels"
 
 	"fathom/internal/run"
 	"fathom/watchers"
@@ -31,6 +34,7 @@ type SetOptions struct {
 	Within    feed.Within         // the part of the selection that an index can answer
 	Match     func(feed.Row) bool // the rest; nil matches every pod
 	Workload  kinds.ObjectName    // if set, only the pods that it owns
+	Service   string              // if set, only the pods that it selects when the logs are opened
 	Container string              // read only the containers with this name; if empty, all
 	Previous  bool                // read the previous runs of containers that were restarted
 	Since     time.Duration       // as in Options
@@ -49,6 +53,9 @@ type Set struct {
 	feed   *feed.Feed
 	opened time.Time
 	notes  *logPart // what has happened to the set
+
+	selector labels.Selector            // of the Service; only for its goroutine
+	failed   atomic.Pointer[feed.State] // if that cannot be read
 
 	mu      sync.Mutex
 	begun   bool           // the pods that were there at first have been added
@@ -92,6 +99,12 @@ func (opt SetOptions) openPods(h *watchers.Hub) *feed.Feed {
 }
 
 func (s *Set) run(ctx context.Context) {
+	var err error
+	if s.selector, err = s.opt.readSelector(ctx, s.hub); err != nil {
+		s.failed.Store(&feed.State{Phase: feed.Unsupported, Why: watchers.Explain(err)})
+		return
+	}
+
 	for {
 		for _, gone := range s.update(s.feed.Snapshot()) {
 			gone.Close()
@@ -116,7 +129,7 @@ func (s *Set) update(snap *feed.Snapshot) (done []*Stream) {
 	if changed {
 		s.shown, s.there = snap, map[string]*kinds.PodRow{}
 		for _, r := range snap.All() {
-			if pod, ok := r.(*kinds.PodRow); ok {
+			if pod, ok := r.(*kinds.PodRow); ok && s.selector.Matches(pod.Labels) {
 				s.there[watchers.NameOf(pod)] = pod
 			}
 		}
@@ -305,6 +318,9 @@ func (s *Set) Ended() bool { return false }
 func (s *Set) State() feed.State {
 	if s.feed == nil {
 		return feed.State{Phase: feed.Unsupported, Why: watchers.ErrNoKube.Error()}
+	}
+	if failed := s.failed.Load(); failed != nil {
+		return *failed
 	}
 	list := s.feed.Snapshot().State
 	if list.Phase != feed.Live {

@@ -87,7 +87,7 @@ func View(name string) views.View {
 		return v
 	}
 	v.Object, v.Help = false, "pod logs by namespace or label selector"
-	v.OfObject = kube.LogsOfObject
+	v.OfObject = logsOfTyped
 	// turned is a key that switches something of the picture.
 	turned := func(id keymap.Intent, keys, help string, turn func(*logsPane)) views.Key {
 		return views.NewKey(id, keys, help, func(p *logsPane) tea.Cmd { turn(p); return nil })
@@ -193,19 +193,6 @@ func (p *logsPane) openIn(hub *watchers.Hub) logSource {
 	default:
 		return podlogs.OpenSet(hub, o)
 	}
-}
-
-func (p *logsPane) setOptions() podlogs.SetOptions {
-	o := podlogs.SetOptions{
-		Namespace: p.opts.Namespace, Container: strings.Join(p.opts.Containers, ""),
-		Previous: p.opts.Previous, Since: p.opts.Since, Tail: p.opts.Tail, OnlyNew: p.opts.OnlyNew, Lossless: p.opts.Lossless,
-	}
-	if w := p.Opened.Where; w != nil {
-		o.Within, o.Match = w.Within, w.Match
-		o.Workload, _ = kube.WorkloadOf(p.Opened)
-	}
-
-	return o
 }
 
 // follow follows the log or stays where it is, also once the filter is cleared.
@@ -450,13 +437,4 @@ func (p *logsPane) nextContainer() tea.Cmd {
 	}
 	p.reopen()
 	return nil
-}
-
-// Scope takes a label selector for one of pods, as in ":logs app=web". A filter of another sort is for the lines.
-func Scope(r *pane.Ref) {
-	if sel, ok := strings.CutPrefix(r.Filter, "-l "); ok && r.Where == nil {
-		if of, ok := kube.PodsOf(r.Namespace, sel, sel); ok {
-			r.Where, r.Filter = of.Where, ""
-		}
-	}
 }
