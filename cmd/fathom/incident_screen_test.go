@@ -28,7 +28,7 @@ func (d *testDashboard) frameOf(command string) string {
 
 func TestIncidentIsFoundByPodNodeAndHost(t *testing.T) {
 	onDump(t, incidentDump, func(t *testing.T, d *testDashboard) {
-		for _, name := range []string{"web-7d9f8b6c5-x2x2x", "web-7d9f8b6c5-z4z4z", "cp-one", "buy.example.com"} {
+		for _, name := range []string{"web-7d9f8b6c5-x2x2x", "web-7d9f8b6c5-z4z4z", "shop/web-5c6d7f8b9c-qqqqq", "cp-one", "buy.example.com"} {
 			testviews.MustSay(t, d.frameOf("faults -A /"+name), "1 of 4", "Deployment web")
 		}
 	})

@@ -50,6 +50,8 @@ type Spec struct {
 	Empty func(feed.State) string
 	// ExplainsGaps means that Empty is also right if some objects were not collected.
 	ExplainsGaps bool
+	// KnownAs reports whether a filter's plain text, in lower case, names a row although no cell has it. It may be nil.
+	KnownAs func(r feed.Row, text string) bool
 	// KeepsNamespace keeps that column in a narrow cell of a layout.
 	KeepsNamespace bool
 	// Always selects rows that no filter hides. It may be nil.

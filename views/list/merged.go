@@ -103,6 +103,9 @@ func (m *Merged) adoptOrder(list *Pane) {
 	if whole := list.decl.Whole; whole != nil {
 		m.decl.Whole = func(r feed.Row) Whole { return whole(r.(*MergedRow).Row) }
 	}
+	if knownAs := list.decl.KnownAs; knownAs != nil {
+		m.decl.KnownAs = func(r feed.Row, text string) bool { return knownAs(r.(*MergedRow).Row, text) }
+	}
 	if order := list.decl.Order; order != nil {
 		m.decl.Order = func(a, b feed.Row) int { return order(a.(*MergedRow).Row, b.(*MergedRow).Row) }
 	}

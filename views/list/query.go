@@ -21,7 +21,7 @@ func (p *Pane) query() feed.Query {
 	p.tag++
 	p.asOf = p.Env.Now()
 	q, now := feed.Query{Tag: fmt.Sprint(p.tag)}, p.now()
-	filter := p.Expr
+	filter, knownAs := p.Expr, p.decl.KnownAs
 	lookers := newLookers(filter, p.decl.Columns, now)
 	conditions, err := p.conditions(filter, now)
 	conditions.err = err // its column has gone, or the server has told others
@@ -45,6 +45,9 @@ func (p *Pane) query() feed.Query {
 			}
 			if filter.Compound() {
 				return conditions.match(r, set)
+			}
+			if knownAs != nil && knownAs(r, filter.Substr) {
+				return !filter.Not
 			}
 			if !filter.NeedsText() {
 				return filter.Match("", set)
@@ -220,7 +223,7 @@ func (p *Pane) setFilter(expr string, typing bool) error {
 	if !f.IsEmpty() && !f.NeedsText() && !p.decl.Labels {
 		return fmt.Errorf("/%s: rows in %s have no labels; filter by text instead", expr, p.name())
 	}
-	narrows := f.Narrows(p.Expr)
+	narrows := f.Narrows(p.Expr) && p.decl.KnownAs == nil
 	before := p.filteredColumns()
 	p.Expr = f
 	if !slices.Equal(before, p.filteredColumns()) {
