@@ -92,5 +92,5 @@ func warnOfNoRoom(ctx context.Context, c *cluster.Cluster, old, next *corev1.Pod
 	if why := schedule.Grow(ctx, c.Kube().EachOfKind, next, 1).Why; why != "" {
 		return []string{"Forecast: no node has room for a larger pod beside the current ones (" + why + ")."}
 	}
-	return []string{"The pods will request more. One that is bound to a full node or zone would stay Pending."}
+	return []string{"Requests increase: a new pod stays Pending if no node that it can use has room."}
 }
