@@ -144,7 +144,7 @@ check:
 	$(LARGE_HEAP) bin/staticcheck -tags $(TAGS) ./...
 	cd cmd/sandbox && $(LARGE_HEAP) ../../bin/staticcheck ./...
 
-# See docs/performance.md. SCALE has the clusters of TestScale as NODES/PODS, and KEYS the sizes of TestScaleKeys.
+# See docs/dev/performance.md. SCALE has the clusters of TestScale as NODES/PODS, and KEYS the sizes of TestScaleKeys.
 SCALE ?= 1000/50000 5000/150000
 KEYS ?= 1000000
 
@@ -157,10 +157,10 @@ bench: build bin/etcdctl
 latency: build
 	@GO='$(GO)' .ci/bench latency
 
-# Regenerates the table in docs/keys.md from the key map, and the schema of the configuration file.
+# Regenerates the table in docs/reference/keys.md from the key map, and the schema of the configuration file.
 .PHONY: keys
 keys: bin/fathom
-	@{ sed '/^|/,$$d' docs/keys.md; bin/fathom keys --config=; } >bin/keys.md && cp bin/keys.md docs/keys.md
+	@{ sed '/^|/,$$d' docs/reference/keys.md; bin/fathom keys --config=; } >bin/keys.md && cp bin/keys.md docs/reference/keys.md
 	@bin/fathom config schema >docs/config.schema.json
 
 .PHONY: screenshots

@@ -337,7 +337,7 @@ func applying(resource string) []actions.Action {
 }
 
 func TestEveryActionIsDocumented(t *testing.T) {
-	doc, err := os.ReadFile("../docs/actions.md")
+	doc, err := os.ReadFile("../docs/reference/actions.md")
 	testactions.Must(t, err)
 	for _, a := range registry.Known() {
 		id := a.ID
@@ -345,7 +345,7 @@ func TestEveryActionIsDocumented(t *testing.T) {
 			id += "NAME"
 		}
 		if !strings.Contains(string(doc), "`"+id+"`") {
-			t.Errorf("docs/actions.md has no row for %s", id)
+			t.Errorf("docs/reference/actions.md has no row for %s", id)
 		}
 	}
 }

@@ -94,7 +94,7 @@ const (
 // maxNamed is how many names a line lists.
 const maxNamed = 8
 
-// rules are in the order of the confirmation. docs/actions.md lists them for users.
+// rules are in the order of the confirmation. docs/reference/actions.md lists them for users.
 var rules = []rule{
 	{check: (*Survey).checkWorkloadDeletion, on: deletion},
 	{check: (*Survey).checkNodeDeletion, on: deletion, resource: "nodes"},

@@ -1,6 +1,6 @@
 // Package restore restores saved objects through the API server. It gathers what they need, plans against the live
 // cluster, validates the plan with dry runs, and executes it in steps. Stopping after any step is safe, and the same
-// restore run again completes it. docs/restore.md has the rules, and where they differ from Velero's.
+// restore run again completes it. docs/reference/restore.md has the rules, and where they differ from Velero's.
 package restore
 
 import (

@@ -101,7 +101,7 @@ func TestEveryCheckPassesFailsAndIsUnknown(t *testing.T) {
 	good, denied := goodWorld(t), goodWorld(t)
 	good.nodes, denied.denied = manyNodes, true
 	passed, unknown := good.audit(t), denied.audit(t)
-	manual, err := os.ReadFile("../../docs/audit-checks.md")
+	manual, err := os.ReadFile("../../docs/reference/audit-checks.md")
 	if err != nil || len(passed.Checks) != len(failing) {
 		t.Errorf("%d checks, and %d cases that fail; %v", len(passed.Checks), len(failing), err)
 	}
@@ -121,7 +121,7 @@ func TestEveryCheckPassesFailsAndIsUnknown(t *testing.T) {
 				t.Errorf("want a problem if and only if the check fails, got %q, and %q for a pass", problem, c.Problem)
 			}
 			if row := "| `" + c.ID + "` | " + c.Title + " | " + problem + " | " + c.Severity + " | " + c.CIS + " |"; !strings.Contains(string(manual), row) {
-				t.Errorf("docs/audit-checks.md lacks\n%s", row)
+				t.Errorf("docs/reference/audit-checks.md lacks\n%s", row)
 			}
 			if said := failed.said(t, c.ID); !strings.HasPrefix(said, "fail ") || !strings.Contains(said, failing[c.ID].says) || strings.Contains(said, "hunter2") {
 				t.Errorf("%s\nwant a failure with: %s", said, failing[c.ID].says)

@@ -47,7 +47,7 @@ type config struct {
 	faults  error // what could not be read of k9s' files
 }
 
-// exampleConfig is shown if there is no file, and in docs/configuration.md.
+// exampleConfig is shown if there is no file, and in docs/reference/configuration.md.
 const exampleConfig = `# Default flags. The command line takes precedence.
 flags:
   theme: deep
@@ -70,7 +70,7 @@ layouts:
 filters:
   young: age<1h restarts>0
 
-# Additional key bindings. See docs/keys.md for action names.
+# Additional key bindings. See docs/reference/keys.md for action names.
 keys:
   pods.logs: Q
   table.down: ctrl+n

@@ -35,9 +35,9 @@ func startWith(t *testing.T, text string, args ...string) (*flags, error) {
 
 // The example that fathom config shows is the one in the documentation, and does what it says.
 func TestExampleConfig(t *testing.T) {
-	page, err := os.ReadFile("../../docs/configuration.md")
+	page, err := os.ReadFile("../../docs/reference/configuration.md")
 	if err != nil || !strings.Contains(string(page), "```yaml\n"+exampleConfig+"```") {
-		t.Errorf("docs/configuration.md does not have the example of fathom config: %v", err)
+		t.Errorf("docs/reference/configuration.md does not have the example of fathom config: %v", err)
 	}
 	f, err := startWith(t, exampleConfig)
 	if err != nil {
@@ -145,7 +145,7 @@ func TestMistakesInTheConfiguration(t *testing.T) {
 	}
 }
 
-// A rule can have the name of every key that changes something, as docs/keys.md writes it.
+// A rule can have the name of every key that changes something, as docs/reference/keys.md writes it.
 func TestRulesForEveryKey(t *testing.T) {
 	keys, err := app.Keys()
 	if err != nil {

@@ -14,9 +14,9 @@ import (
 
 var quoted = regexp.MustCompile("`([^`]+)`")
 
-// TestK9sKeys holds that the keys and commands in docs/k9s.md do something in the views that it names.
+// TestK9sKeys holds that the keys and commands in docs/start/k9s.md do something in the views that it names.
 func TestK9sKeys(t *testing.T) {
-	page, err := os.ReadFile("../../docs/k9s.md")
+	page, err := os.ReadFile("../../docs/start/k9s.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,7 +2,6 @@ package main
 
 import (
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,12 +10,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"fathom/cmd/fathom/app"
+	"fathom/internal/testutil/testdocs"
 	"fathom/views"
 )
 
-// The table in docs/keys.md matches the key map.
+// The table in docs/reference/keys.md matches the key map.
 func TestKeyTable(t *testing.T) {
-	data, err := os.ReadFile("../../docs/keys.md")
+	data, err := os.ReadFile("../../docs/reference/keys.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -25,35 +25,31 @@ func TestKeyTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, table, _ := strings.Cut(string(data), "\n|"); "|"+table != m.Markdown() {
-		t.Error("the table of docs/keys.md is not the key map's: run `make keys`")
+		t.Error("the table of docs/reference/keys.md is not the key map's: run `make keys`")
 	}
 }
 
-// docs/views.md lists every view.
+// docs/reference/views.md lists every view.
 func TestEveryViewIsDocumented(t *testing.T) {
-	data, err := os.ReadFile("../../docs/views.md")
+	data, err := os.ReadFile("../../docs/reference/views.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, v := range app.Views() {
 		if v.Help != "" && !strings.Contains(string(data), "`:"+strings.TrimSuffix(v.Command(), ".fathom")) {
-			t.Errorf("docs/views.md does not have :%s (%s)", v.Command(), v.Help)
+			t.Errorf("docs/reference/views.md does not have :%s (%s)", v.Command(), v.Help)
 		}
 	}
 }
 
 // All flags and commands that the documents mention exist.
 func TestDocumentationIsAccurate(t *testing.T) {
-	pages, err := filepath.Glob("../../docs/*.md")
-	if err != nil || len(pages) < 5 {
-		t.Fatalf("%d pages: %v", len(pages), err)
-	}
 	root, others := newRoot(), []string{"lean", "token", "force-conflicts", "history-max", "bump-revision", "skip-hash-check", // of the sandbox, an example of a secret, Helm, etcdutl
 		"overwrite", "copy-to", "max-learners", "force-new-cluster", "initial-cluster", "physical", "wal-dir", "max-wals", // kubectl, etcd, etcdctl
 		"trusted-ca-file", "client-cert-auth", "enable-network-policy", "run-firewall", // etcd, network plugins
 		"config-file", "data-dir", // etcd, k0s
 		"audit-log-path", "etcd-servers"} // kube-apiserver
-	for _, page := range append(pages, "../../README.md", "../../SECURITY.md", "../../CONTRIBUTING.md") {
+	for _, page := range testdocs.Pages(t) {
 		data, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)

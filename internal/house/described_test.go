@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"fathom/internal/testutil/testdocs"
 )
 
 // A package says what it is for, and has its line in CONTRIBUTING.md.
@@ -28,13 +30,8 @@ func TestPackagesAreDescribed(t *testing.T) {
 
 // The files and packages that the documents name exist.
 func TestDocumentsNameWhatExists(t *testing.T) {
-	pages, _ := filepath.Glob("../../docs/*.md")
-	top, _ := filepath.Glob("../../*.md")
-	if len(pages) == 0 || len(top) == 0 {
-		t.Fatal("there are no documents")
-	}
 	path := regexp.MustCompile("`((?:actions|analysis|backup|cluster|cmd/fathom|internal|test|ui|views|watchers)/[a-z0-9_/]+(?:\\.go|\\.txt)?)`")
-	for _, page := range append(pages, top...) {
+	for _, page := range testdocs.Pages(t) {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)

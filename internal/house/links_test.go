@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"fathom/internal/testutil/testdocs"
 )
 
 var (
@@ -18,17 +20,16 @@ var (
 
 // Every link leads to a file and a heading that exist, and the manual's index has every page.
 func TestLinks(t *testing.T) {
-	manual, _ := filepath.Glob("../../docs/*.md")
-	top, _ := filepath.Glob("../../*.md")
+	pages := testdocs.Pages(t)
 
 	index := readProse(t, "../../docs/README.md")
-	for _, page := range manual {
-		if name := filepath.Base(page); name != "README.md" && !strings.Contains(index, "]("+name+")") {
+	for _, page := range pages {
+		if name, inManual := strings.CutPrefix(page, "../../docs/"); inManual && name != "README.md" && !strings.Contains(index, "]("+name+")") {
 			t.Errorf("docs/README.md does not list %s", name)
 		}
 	}
 
-	for _, page := range slices.Concat(manual, top) {
+	for _, page := range append(pages, "../../cmd/sandbox/README.md") {
 		for _, link := range localLink.FindAllStringSubmatch(readProse(t, page), -1) {
 			target, anchor := page, link[2]
 			if link[1] != "" {

@@ -96,7 +96,7 @@ func typed(keys string) (out []string) {
 	return out
 }
 
-// tasksTable is the table in docs/k9s.md.
+// tasksTable is the table in docs/start/k9s.md.
 func tasksTable() string {
 	var b strings.Builder
 	shown := func(keys string) string {
@@ -120,12 +120,12 @@ func TestKeysLikeK9s(t *testing.T) {
 			t.Errorf("%s: %d keys, k9s needs %d", x.what, f, k)
 		}
 	}
-	text, err := os.ReadFile("../../docs/k9s.md")
+	text, err := os.ReadFile("../../docs/start/k9s.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if want := tasksTable(); !strings.Contains(string(text), want) {
-		t.Errorf("docs/k9s.md does not have this table:\n%s", want)
+		t.Errorf("docs/start/k9s.md does not have this table:\n%s", want)
 	}
 	if got := typed("0 :dp enter ctrl+s"); !slices.Equal(got, []string{"0", ":", "d", "p", "\r", "\x13"}) {
 		t.Errorf("keys %q", got)
@@ -190,7 +190,7 @@ spec:
 `
 
 // TestTasks does what people do every day, each time from the view on which fathom starts, with the keys that
-// docs/k9s.md compares with those of k9s.
+// docs/start/k9s.md compares with those of k9s.
 func TestTasks(t *testing.T) {
 	c := sample(t)
 	own := namespace(t, c)

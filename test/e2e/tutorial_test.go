@@ -17,11 +17,11 @@ var (
 	namedKeys       = map[string]string{"Enter": "\r", "Esc": "\x1b", "Tab": "\t", "Ctrl-A": "\x01", "Ctrl-T": "\x14"}
 )
 
-// TestTutorial types what docs/tutorial.md says, and waits for what it promises.
+// TestTutorial types what docs/start/tutorial.md says, and waits for what it promises.
 func TestTutorial(t *testing.T) {
 	u := newDemoUser(t)
 
-	data, err := os.ReadFile("../../docs/tutorial.md")
+	data, err := os.ReadFile("../../docs/start/tutorial.md")
 	u.must(err)
 	page := string(data)
 

@@ -108,7 +108,7 @@ var dailyTasks = []struct {
 	}},
 }
 
-// Ten daily tasks, with their confirmations, take fewer keys than in k9s, and as many as docs/k9s.md says.
+// Ten daily tasks, with their confirmations, take fewer keys than in k9s, and as many as docs/start/k9s.md says.
 func TestProofDailyTasks(t *testing.T) {
 	c := testcluster.Start(t, "--members", "1", "--nodes", "3", "--seed", "none")
 	c.Kubectl(t, "apply", "--server-side", "-f", "testdata/daily.yaml")
@@ -141,10 +141,10 @@ func TestProofDailyTasks(t *testing.T) {
 		})
 	}
 
-	page, err := os.ReadFile("../../docs/k9s.md")
+	page, err := os.ReadFile("../../docs/start/k9s.md")
 	testactions.Must(t, err)
 
 	if row := fmt.Sprintf("| Total | %d | %d |", total, k9sDailyKeys); total >= k9sDailyKeys || !strings.Contains(string(page), row) {
-		t.Errorf("want fewer keys than k9s, and this row in docs/k9s.md: %s", row)
+		t.Errorf("want fewer keys than k9s, and this row in docs/start/k9s.md: %s", row)
 	}
 }

@@ -131,13 +131,13 @@ var otherFormats = []struct {
 }{
 	{regexp.MustCompile(`^(?s).{0,3}\x00.\x00.\x00`), "is UTF-16; convert it: iconv -f UTF-16 -t UTF-8"},
 	{regexp.MustCompile(`protoPayload`), "is a Google Cloud Logging export, which has no Kubernetes Events; " +
-		"convert it with the jq program in docs/apiserver.md"},
+		"convert it with the jq program in docs/reference/apiserver.md"},
 	{regexp.MustCompile(`"logEvents"`), "is a CloudWatch subscription's output; unwrap it: jq -r '.logEvents[].message'"},
 	{regexp.MustCompile(`"events"\s*:\s*\[`), "is a CloudWatch export; unwrap it: jq -r '.events[].message'"},
 	{regexp.MustCompile(`"@message"\s*:`), `is a CloudWatch Logs Insights export; unwrap it: jq -rc '.[]["@message"]'`},
 	{regexp.MustCompile(`"kube-audit(-admin)?"|"properties"\s*:\s*\{\s*"log"`),
 		"is an Azure diagnostics export; unwrap it: jq -r '(.records[]? // .).properties.log'"},
-	{regexp.MustCompile(`\bAuditId\b`), "is an export of Azure's AKSAudit table; convert it with the jq program in docs/apiserver.md"},
+	{regexp.MustCompile(`\bAuditId\b`), "is an export of Azure's AKSAudit table; convert it with the jq program in docs/reference/apiserver.md"},
 	{regexp.MustCompile(` AUDIT: id=`), "has the legacy format; set the API server's --audit-log-format=json"},
 	{regexp.MustCompile(`"EventList"`), "has the batches of an audit webhook; unwrap it: jq -c '.items[]'"},
 	{regexp.MustCompile(`\\"auditID\\"`), "has audit events inside strings; unwrap it: jq -r .FIELD, such as .log or .message"},

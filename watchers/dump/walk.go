@@ -16,7 +16,7 @@ import (
 	"fathom/internal/figure"
 )
 
-// limits are far above a real must-gather of several GB. docs/limits.md states them.
+// limits are far above a real must-gather of several GB. docs/reference/limits.md states them.
 type limits struct {
 	bytes      int64 // of an archive, expanded
 	freeBytes  int64 // beyond these, an archive may only expand to ratio times its size

@@ -10,7 +10,7 @@ import (
 	"fathom/keymap"
 )
 
-// markNode marks a node for a check. It is the example in docs/adding.md.
+// markNode marks a node for a check. It is the example in docs/dev/adding.md.
 func markNode() actions.Action {
 	return kubeactions.With(actions.Action{
 		ID: "nodes.mark", Title: "Mark node for a check", Resources: []string{"nodes"}, Risk: actions.Reversible,

@@ -86,11 +86,11 @@ func TestTheSampleRuleConcludesNothingFromUnreadNodes(t *testing.T) {
 
 func TestTheManualShowsTheSampleRule(t *testing.T) {
 	source, _ := os.ReadFile("sample_rule_test.go")
-	manual, _ := os.ReadFile("../../../docs/adding.md")
+	manual, _ := os.ReadFile("../../../docs/dev/adding.md")
 
 	_, sample, _ := strings.Cut(string(source), "\n)\n\n")
 	sample, _, _ = strings.Cut(sample, "\nfunc Test")
 	if sample == "" || !strings.Contains(string(manual), sample) {
-		t.Errorf("docs/adding.md does not contain:\n%s", sample)
+		t.Errorf("docs/dev/adding.md does not contain:\n%s", sample)
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"fathom/watchers/kinds"
 )
 
-// restartsView lists nodes by the restarts of their pods. It is the example in docs/adding.md.
+// restartsView lists nodes by the restarts of their pods. It is the example in docs/dev/adding.md.
 func restartsView() views.View {
 	return views.View{
 		Name: "restarts", Help: "nodes by the restarts of their pods", Needs: views.Objects,

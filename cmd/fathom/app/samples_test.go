@@ -28,7 +28,7 @@ import (
 	"fathom/views/kube"
 )
 
-// The example in docs/adding.md has everything that lists have, without any code for it.
+// The example in docs/dev/adding.md has everything that lists have, without any code for it.
 func TestASampleViewHasWhatEveryListHas(t *testing.T) {
 	env := testenv.Of(t, &cluster.Cluster{})
 	env.Hub = testenv.HubWithPods(t, 3)
@@ -94,7 +94,7 @@ func TestASampleViewHasWhatEveryListHas(t *testing.T) {
 	}
 }
 
-// The example in docs/adding.md has everything that actions have: a key without a conflict, a question, an entry in the journal, and a
+// The example in docs/dev/adding.md has everything that actions have: a key without a conflict, a question, an entry in the journal, and a
 // refusal in read-only mode.
 func TestASampleActionHasWhatEveryActionHas(t *testing.T) {
 	const node = `{"kind":"Node","apiVersion":"v1","metadata":{"name":"worker-0002","uid":"worker-0002","resourceVersion":"4","x":0},"spec":{}}`

@@ -17,7 +17,7 @@ import (
 	"fathom/internal/testutil/foreign"
 )
 
-// TestProofAudit compares the findings about the untouched control plane with trivy's. docs/audit.md explains each difference.
+// TestProofAudit compares the findings about the untouched control plane with trivy's. docs/reference/audit.md explains each difference.
 func TestProofAudit(t *testing.T) {
 	trivy := foreign.Conda(t, "trivy", "0.70.0")
 	n, manifests := start(t, "3.6.8"), t.TempDir()
@@ -53,7 +53,7 @@ func TestProofAudit(t *testing.T) {
 			}
 		}
 	}
-	manual, _ := os.ReadFile("../../../docs/audit.md")
+	manual, _ := os.ReadFile("../../../docs/reference/audit.md")
 	for _, id := range slices.Sorted(maps.Keys(found)) {
 		if t.Logf("trivy: %s %s", id, found[id]); same[id] != "" && status[same[id]] != audit.Fail || !strings.Contains(string(manual), id) {
 			t.Errorf("%s is not explained, or %q does not fail", id, same[id])

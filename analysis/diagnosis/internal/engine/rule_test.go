@@ -19,7 +19,7 @@ func TestEveryPassCanGiveItsVerdicts(t *testing.T) {
 
 		for _, resource := range r.Judges {
 			if slices.Contains(unreachable, resource) {
-				t.Errorf("%s are not judged by passes: see the table in docs/adding.md", resource)
+				t.Errorf("%s are not judged by passes: see the table in docs/dev/adding.md", resource)
 			}
 		}
 	}
