@@ -57,12 +57,12 @@ build: bin/fathom bin/fathom-sandbox
 
 .PHONY: bin/fathom
 bin/fathom:
-	@[ -x $@ ] || echo 'building fathom: the first time takes 3 to 6 minutes on 2 cores'
+	@[ -x $@ ] || echo 'building fathom: the first time takes several minutes'
 	@$(GO) build -ldflags='$(LDFLAGS)' -o $@ ./cmd/fathom
 
 .PHONY: bin/fathom-sandbox
 bin/fathom-sandbox:
-	@[ -x $@ ] || echo 'building the sandbox (a whole Kubernetes control plane): the first time takes 5 to 12 minutes on 2 cores'
+	@[ -x $@ ] || echo 'building the sandbox (a whole Kubernetes control plane): the first time takes several minutes'
 	@cd cmd/sandbox && $(GO) build -ldflags='-s -w' -o ../../$@ .
 
 PREFIX ?= /usr/local
