@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"fathom/internal/figure"
+	"fathom/ui/draw"
 	"fathom/ui/text"
 	"fathom/watchers/podlogs"
 )
@@ -28,33 +29,58 @@ func (p *logsPane) newBuffer() buffer {
 
 // writers are the containers whose lines are in a ring.
 type writers struct {
-	last   map[logName]uint64 // the number of each one's newest line
-	opened time.Time          // when the first line arrived
+	all    map[logName]*writer
+	recent *writer   // of the newest line, and most likely of the next
+	opened time.Time // when the first line arrived
 	// complete is when the shortest tail begins. Before that, a busy container's lines are missing among those of quiet ones.
 	complete time.Time
 }
 
+type writer struct {
+	name   logName
+	prefix []draw.Span
+	last   uint64 // the number of its newest line
+}
+
 func writerOf(l *podlogs.Line) logName { return logName{l.Context, l.Namespace, l.Pod, l.Container} }
 
-// append adds a line to the ring, and to its record.
-func (w *writers) append(ring *text.Ring, from *podlogs.Line, line text.Line) {
-	if w.last == nil {
-		w.last, w.opened = map[logName]uint64{}, time.Now()
+// append adds a line to a buffer, and to its record.
+func (p *logsPane) append(to *buffer, from *podlogs.Line) {
+	writer, isNew := to.writers.find(from)
+	if isNew {
+		writer.prefix = p.prefixOf(*from)
 	}
 
-	name := writerOf(from)
-	previous, known := w.last[name]
-	w.last[name] = ring.End()
+	line, previous := Line(*from), writer.last
+	line.Prefix, writer.last = writer.prefix, to.ring.End()
 
-	if !known && from.Time.After(w.complete) && w.isOfTail(from) {
-		w.complete = from.Time
-	}
-
-	if known && from.Continues {
-		ring.AppendTo(previous, line)
+	if from.Continues && !isNew {
+		to.ring.AppendTo(previous, line)
 	} else {
-		ring.Append(line)
+		to.ring.Append(line)
 	}
+}
+
+func (w *writers) find(l *podlogs.Line) (found *writer, isNew bool) {
+	name := writerOf(l)
+	if w.recent == nil || w.recent.name != name {
+		w.recent = w.all[name]
+	}
+	if w.recent != nil {
+		return w.recent, false
+	}
+
+	if w.all == nil {
+		w.all, w.opened = map[logName]*writer{}, time.Now()
+	}
+	if l.Time.After(w.complete) && w.isOfTail(l) {
+		w.complete = l.Time
+	}
+
+	w.recent = &writer{name: name}
+	w.all[name] = w.recent
+
+	return w.recent, true
 }
 
 // isOfTail is false for the first line of a container that was silent, or not there, when the pane opened.
@@ -72,7 +98,7 @@ func (p *logsPane) period() string {
 		since = p.writers.complete
 	}
 
-	if readsAll := p.waiting == 0 && p.state.Why == ""; len(p.writers.last) > 1 && readsAll {
+	if readsAll := p.waiting == 0 && p.state.Why == ""; len(p.writers.all) > 1 && readsAll {
 		return "all containers since " + figure.Clock(since)
 	}
 	return "since " + figure.Clock(since)

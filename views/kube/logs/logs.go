@@ -293,7 +293,7 @@ func (p *logsPane) take(l podlogs.Line) {
 		live = &p.search.live
 	}
 	if !l.Note {
-		live.writers.append(live.ring, &l, p.line(l))
+		p.append(live, &l)
 		return
 	}
 	live.ring.Append(text.Line{Marker: true, Text: p.noteText(l)})
@@ -310,14 +310,12 @@ func (p *logsPane) noteText(l podlogs.Line) string {
 	return note
 }
 
-// line is a line of a log with the pod and the container that wrote it.
-func (p *logsPane) line(l podlogs.Line) text.Line {
-	out := Line(l)
+// prefixOf names the pod and the container that wrote a line.
+func (p *logsPane) prefixOf(l podlogs.Line) []draw.Span {
 	if p.single() {
 		l.Namespace, l.Pod = "", ""
 	}
-	out.Prefix = p.names.prefix(&l)
-	return out
+	return p.names.prefix(&l)
 }
 
 // Line is a line of a log without its container.

@@ -139,7 +139,7 @@ func (p *logsPane) syncSearch() bool {
 		p.view.SetFollow(true)
 
 		for _, line := range found.Lines {
-			p.writers.append(p.ring, &line, p.line(line))
+			p.append(&p.buffer, &line)
 		}
 	}
 
@@ -148,7 +148,7 @@ func (p *logsPane) syncSearch() bool {
 
 func (s *logSearch) describeGaps(covered podlogs.Covered) {
 	gaps := slices.Clone(covered.Gaps)
-	for writer := range s.live.writers.last {
+	for writer := range s.live.writers.all {
 		if s.scan.IsGone(writer.context, writer.namespace, writer.pod) {
 			gaps = append(gaps, podlogs.Gap{Of: writer.pod + "/" + writer.container, Why: "pods that are gone (Esc has their lines)", Kind: podlogs.Failed})
 		}
