@@ -328,7 +328,9 @@ func (v *LogView) drawCursor(a draw.Area, focused bool) {
 
 // Shown calls f with every record of which a line is shown, the oldest first. The slice is valid during the call.
 func (v *LogView) Shown(f func(record []*Line)) {
-	v.sync()
+	for v.sync(); v.Filtering(); v.sync() { // unlike a frame, an export must not stop halfway
+		v.sifting = 0
+	}
 	passed := map[*Line]bool{}
 
 	for i := range v.count() {
