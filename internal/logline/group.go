@@ -83,6 +83,8 @@ func (g *Grouper) Continues(at time.Time, line string) bool {
 
 func (g *Grouper) takes(line string, opens opener) bool {
 	switch {
+	case hasPaddedLevel(line):
+		return false
 	case isIndented(line), hasPrefix(line, "}", "]", "Caused by: "):
 		return true
 	case g.lines == 1 && isJavaHeading(g.first), g.lines < 3 && isSourceLocation(g.first):
@@ -112,10 +114,9 @@ func (g *Grouper) takesTrace(opens opener) bool {
 		return true
 	case g.state != noTrace, strings.HasPrefix(g.first, "{"): // a JSON logger puts the trace into a field
 		return false
-	case opens == qualifiedException: // the JVM and .NET mark those that are uncaught
-		return true
 	}
 
+	// Below a harmless line, level>=error would hide the trace.
 	level := levelOfRecord(g.first)
 	return level == Unknown || level >= Warn && openerOf(g.first) == noOpener
 }
@@ -147,7 +148,7 @@ func openerOf(line string) opener {
 		return noOpener
 	case strings.HasPrefix(line, "Traceback (most recent call last)"):
 		return traceback
-	case hasPrefix(line, "Exception in thread ", "panic: ", "fatal error: ", "Unhandled exception. "), isSourceLocation(line):
+	case hasPrefix(line, "Exception in thread ", "panic: ", "fatal error: ", "SIGSEGV: ", "SIGABRT: ", "SIGBUS: ", "SIGILL: ", "Unhandled exception. "), isSourceLocation(line):
 		return crash
 	}
 
@@ -168,6 +169,12 @@ func openerOf(line string) opener {
 // isIndented takes no single space, with which loggers align "INFO" to "ERROR".
 func isIndented(line string) bool {
 	return line == "" || line == " " || hasPrefix(line, "\t", "  ", " at ", " ---> ")
+}
+
+// hasPaddedLevel reports whether a line's indentation only aligns its level to "CRITICAL".
+func hasPaddedLevel(line string) bool {
+	const width = len("CRITICAL")
+	return len(line) > width && line[0] == ' ' && strings.IndexByte(" :", line[width]) >= 0 && capitals(strings.TrimLeft(line[:width], " ")) != Unknown
 }
 
 func isGoFunction(line string) bool {
