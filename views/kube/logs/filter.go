@@ -45,13 +45,16 @@ type condition struct {
 
 var conditions = regexp.MustCompile(`^([\pL_@][\pL\pN_.@/-]*)(==|!=|>=|<=|=|>|<)(.+)$`)
 
+// words are separated by blanks, except in a quoted value.
+var words = regexp.MustCompile(`[^\s"]+="[^"]*"|\S+`)
+
 // parseLineFilter reads an expression. Without conditions and exclusions, blanks are literal, as in lists.
 func parseLineFilter(expr string) (f lineFilter, err error) {
 	if strings.HasPrefix(expr, "-l") {
 		return f, errors.New("filter: log lines have no labels; use :logs app=web to select pods by label")
 	}
 	var rest []string
-	for i, w := range strings.Fields(expr) {
+	for i, w := range words.FindAllString(expr, -1) {
 		if m := conditions.FindStringSubmatch(w); m != nil {
 			c := condition{key: m[1], op: m[2], value: strings.Trim(m[3], `"`), literal: strings.ToLower(m[1] + "=" + m[3])}
 			if c.same = list.Part(c.value); c.op == "==" {
@@ -165,7 +168,7 @@ func (c *condition) match(record []string, parsed *logline.Record) bool {
 		return c.matchLevel(logline.LevelOfLines(record))
 	case parsed != nil:
 		return c.matchField(parsed.Field(c.key))
-	case c.orders():
+	case c.orders(), c.op == "==" && !strings.Contains(c.value, " "):
 		return c.matchField(logline.FieldInText(record[0], c.key))
 	}
 

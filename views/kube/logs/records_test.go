@@ -152,9 +152,10 @@ func TestMistypedFiltersAreExplained(t *testing.T) {
 	p.env.Resource = func(name string) (pane.Object, bool, bool) { return pane.Object{}, true, name == "deploy" }
 
 	for expr, want := range map[string]string{
-		"took > 500ms": "; a condition has no spaces: took>500ms",
-		"deploy/web":   "; for the logs of that object, use logs deploy/shop/web",
-		"api/cart":     "",
+		"took > 500ms":  "; a condition has no spaces: took>500ms",
+		"deploy/web":    "; for the logs of that object, use logs deploy/shop/web",
+		"level>=errror": "; errror is neither a number nor a level",
+		"api/cart":      "",
 	} {
 		if p.mustFilter(t, expr); p.filterAdvice() != want {
 			t.Errorf("/%s: %q", expr, p.filterAdvice())
