@@ -147,6 +147,7 @@ type fileReader struct {
 	since      time.Time
 	begun, own []byte // of a line of the file whose end is not there yet; of a line of the container
 	secrets    mask.Stream
+	err        error // of the last read
 }
 
 // lines returns the last tail lines of those that are there or, if tail is not positive, the next ones. more is whether others follow at once.
@@ -155,7 +156,7 @@ func (r *fileReader) lines(tail int64) (lines []Line, more bool) {
 		part, err := r.ReadSlice('\n')
 		if r.begun = append(r.begun, part[:min(len(part), max(0, 2*MaxLine-len(r.begun)))]...); errors.Is(err, bufio.ErrBufferFull) {
 			continue
-		} else if err != nil {
+		} else if r.err = err; err != nil {
 			return lines, !errors.Is(err, io.EOF) && len(part) > 0
 		}
 		at, text, partial, ok := ParseCRI(bytes.TrimSuffix(r.begun, []byte("\n")))

@@ -27,7 +27,7 @@ const (
 // RunChoice selects the runs of each container.
 type RunChoice uint8
 
-// The kubelet keeps only these two.
+// The kubelet keeps no earlier run than the previous one.
 const (
 	CurrentRun RunChoice = iota
 	PreviousRun
@@ -45,8 +45,8 @@ type Scan struct {
 
 	// NewMatcher returns the test for the records of one log.
 	NewMatcher func() func(record []Line) bool
-	// Context is how many records before and after each match are passed on too.
-	Context int
+	// Around is how many records before and after each match are passed on too.
+	Around int
 	// Keep receives the records of each log in their order, and must not retain the slice. It is called concurrently, and may block.
 	Keep func(record []Line)
 
@@ -201,7 +201,7 @@ func (s *Scan) readRun(ctx context.Context, job scanJob, alreadyRead time.Time) 
 		return start, context.Cause(ctx)
 	}
 
-	sieve := sieve{matches: s.NewMatcher(), keep: s.Keep, context: s.Context}
+	sieve := sieve{matches: s.NewMatcher(), keep: s.Keep, context: s.Around}
 	line := Line{Context: job.Context, Namespace: job.namespace, Pod: job.pod, Container: job.name, Only: job.only}
 
 	var bytes int64 // since the last report

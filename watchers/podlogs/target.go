@@ -138,15 +138,17 @@ func (t *Target) readFile(r logRequest, take lineFunc) error {
 
 	reader := &fileReader{Reader: bufio.NewReaderSize(file, 2*MaxLine), since: r.since}
 	for {
-		lines, more := reader.lines(r.tail)
+		lines, _ := reader.lines(r.tail)
 		for _, line := range lines {
 			if !take(line.Time, line.Text, line.Cut) {
 				return nil
 			}
 		}
 
-		if !more {
+		if errors.Is(reader.err, io.EOF) {
 			return nil
+		} else if reader.err != nil {
+			return reader.err
 		}
 	}
 }

@@ -74,7 +74,7 @@ func (p *logsPane) askForSearch() pane.AskMsg {
 
 func (p *logsPane) startSearch(limit int64) {
 	scan := p.newScan()
-	scan.Runs, scan.Context = podlogs.BothRuns, searchContext
+	scan.Runs, scan.Around = podlogs.BothRuns, searchContext
 
 	p.leaveSearch()
 	p.fold()
