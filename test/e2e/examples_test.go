@@ -38,6 +38,9 @@ func TestExamples(t *testing.T) {
 
 		var examples []string
 		for _, block := range consoleBlock.FindAllStringSubmatch(string(text), -1) {
+			if !strings.HasPrefix(block[1], "\n$ ") {
+				t.Errorf("%s has a console block that begins with no command", page)
+			}
 			examples = append(examples, strings.Split(block[1], "\n$ ")[1:]...)
 		}
 
