@@ -20,7 +20,7 @@ import (
 
 // Each program in testdata/exceptions logs a heartbeat and three exceptions in each round, and then dies of one.
 const (
-	exceptionRounds  = 20
+	exceptionRounds  = 12 // the node rotates a log at 100 KiB
 	loggedExceptions = 3*exceptionRounds + 1
 )
 

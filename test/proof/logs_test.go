@@ -16,6 +16,7 @@ import (
 
 	"fathom/internal/testutil/testcluster"
 	"fathom/internal/testutil/testnode"
+	"fathom/watchers/feed"
 	"fathom/watchers/podlogs"
 )
 
@@ -24,10 +25,19 @@ import (
 func testRestartedKubelet(t *testing.T, c *testcluster.Cluster) {
 	for name, padding := range map[string]int{"short": 0, "long": 1000} {
 		pod := testnode.Pod(name, testnode.Container("app", fmt.Sprintf(`pad=$(head -c %d /dev/zero | tr '\0' x)
+			until [ -e /tmp/start ]; do sleep 0.1; done
 			for i in $(seq 700); do echo "$i $pad"; sleep 0.01; done`, padding)))
 		pod.Spec.RestartPolicy = corev1.RestartPolicyNever
 		applyPod(t, c, pod)
 		log := readLog(t, c, podlogs.Options{Pod: name, Tail: -1})
+		testcluster.Eventually(t, time.Minute, "an open stream, before any rotation", func() error {
+			if state := log.stream.State(); state.Phase != feed.Live {
+				return fmt.Errorf("%+v", state)
+			}
+			return nil
+		})
+		c.Kubectl(t, "exec", name, "--", "touch", "/tmp/start")
+
 		restarted, ended := false, false
 		testcluster.Eventually(t, 2*time.Minute, "the end of the log of "+name, func() error {
 			ended = log.stream.Ended()

@@ -27,7 +27,7 @@ func main() {
 		log.Printf("ERROR order failed\n%s", debug.Stack())
 		structured.Error("rollback failed", "stack", string(debug.Stack()))
 
-		took := time.Duration(800<<order) * time.Microsecond
+		took := time.Duration(800<<(2*order)) * time.Microsecond
 		structured.Info("heartbeat", "order", order, "took", took.String(), "ratio", 1e-8*float64(order), "password", "hunter2hunter2",
 			slog.Group("http", "status", 200+100*(order%4)))
 		time.Sleep(20 * time.Millisecond)
