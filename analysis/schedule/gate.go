@@ -55,6 +55,9 @@ func ReadAdmission(ctx context.Context, r watchers.Reader, namespace string) *Ad
 	return a
 }
 
+// HasAllRanges reports whether the LimitRanges were read, so that a pod's defaults are known.
+func (a *Admission) HasAllRanges() bool { return a.hasRanges }
+
 // Check says why every such pod is refused, however few others there are.
 func (a *Admission) Check(ctx context.Context, pod *corev1.Pod) Refusal {
 	for _, ref := range prerequisitesOf(pod) {

@@ -137,7 +137,7 @@ func (n *namespace) whyCannotScale(ctx context.Context, s State, hpa *autoscalin
 	if target.Absent() {
 		return scalingCondition{Type: autoscalingv2.AbleToScale, Status: corev1.ConditionFalse, Reason: "FailedGetScale", Message: ref.Name + " not found"}
 	}
-	if !target.Found() || refs.PodTemplate(target.Object) == nil {
+	if !target.Found() || refs.PodTemplate(target.Object) == nil || !n.admission.HasAllRanges() {
 		return scalingCondition{}
 	}
 
