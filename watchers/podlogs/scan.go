@@ -245,7 +245,7 @@ func (s *Scan) addGap(gap Gap) { s.cover(func(c *Covered) { c.Gaps = append(c.Ga
 
 func gapOf(name string, err error) Gap {
 	switch {
-	case errors.Is(err, errNotStarted), errors.Is(err, errNoPreviousRun):
+	case errors.Is(err, errNotStarted), errors.Is(err, errNoPreviousRun), errors.Is(err, errRemoved):
 		return Gap{name, err.Error(), NoLog}
 	case errors.Is(err, coverage.ErrNotCollected):
 		return Gap{name, "logs not collected", NotCollected}

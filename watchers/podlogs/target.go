@@ -29,6 +29,7 @@ const logSilence = 30 * time.Second
 var (
 	errNotStarted    = errors.New("not started, so there is no log")
 	errNoPreviousRun = errors.New("no previous run")
+	errRemoved       = errors.New("the kubelet has no such container, so there is no log")
 	errSilentKubelet = fmt.Errorf("no response for %v", logSilence)
 )
 
@@ -184,14 +185,26 @@ func (t *Target) readKubelet(ctx context.Context, r logRequest, take lineFunc) e
 		err = readStamped(timedReader{body, silence}, take)
 	}
 
-	// The kubelet has no status reasons for these; see validateContainerLogStatus.
-	switch refused := apierrors.IsBadRequest(err); {
-	case err != nil && ctx.Err() != nil:
+	if err != nil && ctx.Err() != nil {
 		return context.Cause(ctx)
-	case refused && strings.Contains(err.Error(), "previous terminated container"):
+	}
+
+	return classifyRefusal(err)
+}
+
+// classifyRefusal goes by the messages of the kubelet's validateContainerLogStatus, which sets no status reasons.
+func classifyRefusal(err error) error {
+	if !apierrors.IsBadRequest(err) {
+		return err
+	}
+
+	switch message := err.Error(); {
+	case strings.Contains(message, "previous terminated container"):
 		return errNoPreviousRun
-	case refused && strings.Contains(err.Error(), "is waiting to start"):
+	case strings.Contains(message, "is waiting to start"):
 		return errNotStarted
+	case strings.Contains(message, `" is terminated`), strings.Contains(message, `" is not available`): // evicted or rejected
+		return errRemoved
 	default:
 		return err
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"testing"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
 	"fathom/internal/run"
 )
 
@@ -31,5 +33,24 @@ func TestScanOfANodesFiles(t *testing.T) {
 
 	if gaps := scan.Covered().Gaps; !slices.Equal(kept, []string{"current", "previous"}) || len(gaps) != 1 || gaps[0].Of != "web/unreadable" {
 		t.Errorf("kept %q, with the gaps %v", kept, gaps)
+	}
+}
+
+func TestAContainerWithoutALogIsNoFailure(t *testing.T) {
+	for message, want := range map[string]error{
+		`previous terminated container "app" in pod "web" not found`:        errNoPreviousRun,
+		`container "app" in pod "web" is waiting to start: PodInitializing`: errNotStarted,
+		`container "app" in pod "web" is waiting to start - no logs yet`:    errNotStarted,
+		`container "app" in pod "web" is terminated`:                        errRemoved,
+		`container "app" in pod "web" is not available`:                     errRemoved,
+	} {
+		if got := gapOf("web/app", classifyRefusal(apierrors.NewBadRequest(message))); got != (Gap{"web/app", want.Error(), NoLog}) {
+			t.Errorf("%s: %+v", message, got)
+		}
+	}
+
+	other := apierrors.NewBadRequest("container db is not valid for pod web")
+	if got := classifyRefusal(other); got != other {
+		t.Errorf("%v became %v", other, got)
 	}
 }
