@@ -49,6 +49,8 @@ type Process struct {
 	Clipboard *Clipboard
 	// Notify says how the terminal announces the end of a rollout: one of [NotifyModes].
 	Notify string
+	// Printing means that there is no screen, and so no key to press.
+	Printing bool
 	// Patience limits reading and formatting. If zero, [ReadTimeout] does.
 	Patience time.Duration
 	// Edit opens a file in the user's editor, which takes over the terminal. It is nil in read-only mode, which starts no helper

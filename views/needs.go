@@ -44,10 +44,17 @@ func (e *Env) IsDemo() bool { return e.Cluster != nil && e.Cluster.Options().Dem
 
 func (e *Env) isSaved() bool { return e.present != nil || e.Hub != nil && !e.Hub.Saved().IsZero() }
 
+// refusal suggests keys only where they can be pressed.
+func (e *Env) refusal(why, keys string) error {
+	if e.Printing {
+		return errors.New(why)
+	}
+
+	return errors.New(why + keys)
+}
+
 // lacksInSavedState goes by what the origin declares, since the servers of the present add nothing to the past.
 func (e *Env) lacksInSavedState(n Needs) error {
-	const saved = ", not a saved state; ctrl+o goes back to the cluster"
-
 	lacking := n &^ e.Hub.Offers()
 	dump := e.Source.Choice().From.Dump()
 	if dump != nil && dump.LogCount() == 0 {
@@ -60,13 +67,13 @@ func (e *Env) lacksInSavedState(n Needs) error {
 	case dump != nil:
 		return e.lacksInDump(lacking)
 	case e.Past() != nil && lacking == EtcdKeys:
-		return fmt.Errorf("the history from %s has no etcd keys; :at now returns to the present", e.Past().Name)
+		return e.refusal("the history from "+e.Past().Name+" has no etcd keys", "; :at now returns to the present")
 	case e.Past() != nil:
-		return errors.New("not available in the past: :at now returns to the present, and ctrl+p restores an object")
+		return e.refusal("not available in the past", ": :at now returns to the present, and ctrl+p restores an object")
 	case lacking&watchers.ThroughAPIServer != 0:
-		return errors.New("this requires the API server" + saved + " and ctrl+p restores an object")
+		return e.refusal("this requires the API server, not a saved state", "; ctrl+o goes back to the cluster and ctrl+p restores an object")
 	default:
-		return errors.New("this requires a live cluster" + saved)
+		return e.refusal("this requires a live cluster, not a saved state", "; ctrl+o goes back to the cluster")
 	}
 }
 
@@ -86,7 +93,7 @@ func (e *Env) lacksInDump(lacking Needs) error {
 	}
 
 	if e.Cluster.APIServer() != nil || e.Cluster.Etcd() != nil {
-		why += ": ctrl+o goes back to the cluster"
+		return e.refusal(why, ": ctrl+o goes back to the cluster")
 	}
 	return errors.New(why)
 }

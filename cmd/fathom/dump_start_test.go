@@ -34,8 +34,11 @@ func TestADumpSaysWhatItLacks(t *testing.T) {
 			views.Metrics:  "dumps do not contain metrics",
 			views.Writes:   "this requires the API server, not a dump",
 		} {
-			if err := dump.env.Lacks(need); err == nil || !strings.HasPrefix(err.Error(), want) {
-				t.Errorf("got %v, want %s", err, want)
+			for printing, keys := range map[bool]string{false: ": ctrl+o goes back to the cluster", true: ""} {
+				dump.env.Printing = printing
+				if err := dump.env.Lacks(need); err == nil || err.Error() != want+keys {
+					t.Errorf("got %v, want %s", err, want+keys)
+				}
 			}
 		}
 	})

@@ -248,7 +248,7 @@ func printMerged(ctx context.Context, f *flags, what printing, contexts []string
 	}
 
 	_ = logInForCommand(ctx, clusters...) // each cluster reports its own state
-	process.Patience = patienceOf(ctx)
+	process.Printing, process.Patience = true, patienceOf(ctx)
 
 	for i, member := range opened {
 		if member.Env, member.Err = wireMember(ctx, process, clusters[i], from.Files, onPanic); member.Err == nil {

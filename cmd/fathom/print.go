@@ -193,7 +193,7 @@ func printView(ctx context.Context, f *flags, what printing) error {
 		ctx, stop = context.WithTimeout(ctx, what.afterOpening)
 		defer stop()
 	}
-	env.Patience = patienceOf(ctx)
+	env.Printing, env.Patience = true, patienceOf(ctx)
 	cat := f.printCatalog(env)
 	ref, err := resolve(ctx, cat, line, f.namespace(c, nil))
 	if err != nil {
