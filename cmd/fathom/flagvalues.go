@@ -68,6 +68,9 @@ func readSpellings(cmd *cobra.Command) {
 			}}
 		case f.Value.Type() == "duration":
 			f.Value = spelled{f.Value, readDuration}
+			if f.DefValue == "0s" {
+				f.DefValue = "0" // the only zero that pflag hides for a type that it does not know
+			}
 		case slices.Contains(pathFlags, f.Name):
 			f.Value = spelled{f.Value, private.Path}
 		}

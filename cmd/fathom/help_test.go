@@ -98,6 +98,17 @@ func TestViewsHaveTheirOwnHelp(t *testing.T) {
 	}
 }
 
+func TestHelpOffersOnlyWhatWorks(t *testing.T) {
+	for line, wrong := range map[string]string{
+		"help revisions": `fathom (revisions|print)`,
+		"--help":         `\(default 0s?\)`,
+	} {
+		if found := regexp.MustCompile(wrong).FindString(helpOutput(t, line)); found != "" {
+			t.Errorf("%s has %q", line, found)
+		}
+	}
+}
+
 func TestKeysAreMarkdownOnlyWhenPiped(t *testing.T) {
 	env := []string{"TERM=xterm-256color", "HOME=" + t.TempDir()}
 	keys, err := app.Keys()

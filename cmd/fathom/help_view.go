@@ -36,7 +36,13 @@ func findView(args []string) (views.View, bool) {
 	return views.View{}, false
 }
 
-func writeViewHelp(cmd *cobra.Command, v views.View) {
+func opensOnlyFromRow(v views.View) bool { return v.Object && v.OfObject == nil }
+
+func viewUsage(cmd *cobra.Command, v views.View) string {
+	if opensOnlyFromRow(v) {
+		return "  Open it from an object's row in the dashboard, where ? lists the keys."
+	}
+
 	name := strings.TrimSuffix(v.Command(), ".fathom") // only needed where a CRD has the same name
 	typed := name
 	if v.Arg != nil || v.Object {
@@ -48,9 +54,13 @@ func writeViewHelp(cmd *cobra.Command, v views.View) {
 		arguments = "-c '" + typed + "'"
 	}
 
+	return fmt.Sprintf("  fathom %s [flags]\n  :%s (in the dashboard)", arguments, typed)
+}
+
+func writeViewHelp(cmd *cobra.Command, v views.View) {
 	w := cmd.OutOrStdout()
 	fmt.Fprintf(w, "%s: %s\n\n", v.Name, cmp.Or(v.Help, "a dashboard view"))
-	fmt.Fprintf(w, "Usage:\n  fathom %s [flags]\n  :%s (in the dashboard)\n\n", arguments, typed)
+	fmt.Fprintf(w, "Usage:\n%s\n\n", viewUsage(cmd, v))
 	if len(v.Aliases) > 0 {
 		fmt.Fprintf(w, "Aliases:\n  %s\n\n", strings.Join(v.Aliases, ", "))
 	}
@@ -66,6 +76,8 @@ func writeViewHelp(cmd *cobra.Command, v views.View) {
 		}
 	}
 
-	fmt.Fprintln(w, `Use "fathom print --help" for scriptable output.`)
+	if !opensOnlyFromRow(v) {
+		fmt.Fprintln(w, `Use "fathom print --help" for scriptable output.`)
+	}
 	fmt.Fprintln(w, globalFlagsHint)
 }
