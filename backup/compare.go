@@ -96,13 +96,13 @@ func (m *restored) readSample(ctx context.Context, r *Report) error {
 		d := codec.Decode(string(kv.Key), kv.Value, codec.Options{})
 		switch {
 		case d.Kind != "":
-			kinds["Kubernetes objects"]++
+			kinds["Kubernetes object"]++
 		case d.Format == codec.Encrypted:
-			kinds["encrypted objects"]++
+			kinds["encrypted object"]++
 		case d.Format == codec.Binary && strings.HasPrefix(string(kv.Value), "k8s\x00"):
 			damaged = append(damaged, string(k))
 		default:
-			kinds["other values"]++
+			kinds["other value"]++
 		}
 	}
 	switch {
@@ -114,9 +114,9 @@ func (m *restored) readSample(ctx context.Context, r *Report) error {
 		r.add(CheckSample, Passed, "there are no keys to sample")
 	default:
 		var parts []string
-		for _, what := range []string{"Kubernetes objects", "encrypted objects", "other values"} {
+		for _, what := range []string{"Kubernetes object", "encrypted object", "other value"} {
 			if n := kinds[what]; n > 0 {
-				parts = append(parts, fmt.Sprintf("%d %s", n, what))
+				parts = append(parts, figure.Plural(n, what))
 			}
 		}
 		r.add(CheckSample, Passed, "%s read and decoded: %s", figure.Plural(len(m.sample), "sampled key"), strings.Join(parts, ", "))
