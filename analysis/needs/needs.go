@@ -61,7 +61,7 @@ func OfPod(namespace string, spec corev1.PodSpec) (all []Need) {
 		}
 	}
 
-	return append(all, requiredKeys(namespace, &spec)...)
+	return append(all, requiredKeys("ConfigMap", namespace, &spec)...)
 }
 
 // isSecretsStore reports whether mounting a volume may create Secrets, which are deleted with the last such pod.
@@ -89,31 +89,47 @@ func usedVolumes(spec *corev1.PodSpec) []corev1.Volume {
 	})
 }
 
-func requiredKeys(namespace string, spec *corev1.PodSpec) (all []Need) {
-	add := func(name, how string, optional *bool, items ...corev1.KeyToPath) {
-		if ptr.Deref(optional, false) || name == rootCA {
+// requiredKeys returns the keys of ConfigMaps or of Secrets without which a pod does not start.
+func requiredKeys(kind, namespace string, spec *corev1.PodSpec) (all []Need) {
+	add := func(of, name, how string, optional *bool, items ...corev1.KeyToPath) {
+		recreated := of == "ConfigMap" && name == rootCA
+		if of != kind || ptr.Deref(optional, false) || recreated {
 			return
 		}
 		for _, item := range items {
-			all = append(all, Need{Object: nameOf("ConfigMap", namespace, name), Key: item.Key, How: how})
+			all = append(all, Need{Object: nameOf(kind, namespace, name), Key: item.Key, How: how})
 		}
 	}
 
 	for _, v := range spec.Volumes {
+		how := "volume " + v.Name
+
 		if from := v.ConfigMap; from != nil {
-			add(from.Name, "volume "+v.Name, from.Optional, from.Items...)
+			add("ConfigMap", from.Name, how, from.Optional, from.Items...)
 		}
+		if from := v.Secret; from != nil {
+			add("Secret", from.SecretName, how, from.Optional, from.Items...)
+		}
+
 		for _, source := range ptr.Deref(v.Projected, corev1.ProjectedVolumeSource{}).Sources {
 			if from := source.ConfigMap; from != nil {
-				add(from.Name, "volume "+v.Name, from.Optional, from.Items...)
+				add("ConfigMap", from.Name, how, from.Optional, from.Items...)
+			}
+			if from := source.Secret; from != nil {
+				add("Secret", from.Name, how, from.Optional, from.Items...)
 			}
 		}
 	}
 
 	for _, c := range slices.Concat(spec.InitContainers, spec.Containers) {
 		for _, variable := range c.Env {
-			if from := configMapKey(variable); from != nil {
-				add(from.Name, "env "+variable.Name, from.Optional, corev1.KeyToPath{Key: from.Key})
+			source := ptr.Deref(variable.ValueFrom, corev1.EnvVarSource{})
+
+			if from := source.ConfigMapKeyRef; from != nil {
+				add("ConfigMap", from.Name, "env "+variable.Name, from.Optional, corev1.KeyToPath{Key: from.Key})
+			}
+			if from := source.SecretKeyRef; from != nil {
+				add("Secret", from.Name, "env "+variable.Name, from.Optional, corev1.KeyToPath{Key: from.Key})
 			}
 		}
 	}

@@ -6,7 +6,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/utils/ptr"
 
 	"fathom/watchers"
 	"fathom/watchers/kinds"
@@ -23,42 +22,11 @@ func (all *Templates) AddWithSecretKeys(o watchers.Object, mayRead func(kinds.Ob
 	spec, _ := nextPod(o)
 	spec.Volumes = usedVolumes(&spec)
 
-	for _, need := range secretKeys(t.Namespace, &spec) {
+	for _, need := range requiredKeys("Secret", t.Namespace, &spec) {
 		if mayRead(need.Object) && !slices.ContainsFunc(spec.Volumes, isSecretsStore) {
 			t.Needs = append(t.Needs, need)
 		}
 	}
-}
-
-func secretKeys(namespace string, spec *corev1.PodSpec) (all []Need) {
-	add := func(name, how string, optional *bool, items ...corev1.KeyToPath) {
-		for _, item := range items {
-			if !ptr.Deref(optional, false) {
-				all = append(all, Need{Object: nameOf("Secret", namespace, name), Key: item.Key, How: how})
-			}
-		}
-	}
-
-	for _, v := range spec.Volumes {
-		if from := v.Secret; from != nil {
-			add(from.SecretName, "volume "+v.Name, from.Optional, from.Items...)
-		}
-		for _, source := range ptr.Deref(v.Projected, corev1.ProjectedVolumeSource{}).Sources {
-			if from := source.Secret; from != nil {
-				add(from.Name, "volume "+v.Name, from.Optional, from.Items...)
-			}
-		}
-	}
-
-	for _, c := range slices.Concat(spec.InitContainers, spec.Containers) {
-		for _, variable := range c.Env {
-			if from := ptr.Deref(variable.ValueFrom, corev1.EnvVarSource{}).SecretKeyRef; from != nil {
-				add(from.Name, "env "+variable.Name, from.Optional, corev1.KeyToPath{Key: from.Key})
-			}
-		}
-	}
-
-	return all
 }
 
 // readSecretKeys keeps no value. It removes the Secrets from wanted.
