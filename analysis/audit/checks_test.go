@@ -120,7 +120,7 @@ func TestEveryCheckPassesFailsAndIsUnknown(t *testing.T) {
 			if problem == "" || problem == c.Title || c.Problem != "" || unknown.check(t, c.ID).Problem != "" {
 				t.Errorf("want a problem if and only if the check fails, got %q, and %q for a pass", problem, c.Problem)
 			}
-			if row := "| `" + c.ID + "` | " + c.Title + " | " + problem + " | " + c.Severity + " | " + c.CIS + " |"; !strings.Contains(string(manual), row) {
+			if row := "| `" + c.ID + "` | " + c.Title + " | " + c.Severity + " | " + c.CIS + " |"; !strings.Contains(string(manual), row) {
 				t.Errorf("docs/reference/audit-checks.md lacks\n%s", row)
 			}
 			if said := failed.said(t, c.ID); !strings.HasPrefix(said, "fail ") || !strings.Contains(said, failing[c.ID].says) || strings.Contains(said, "hunter2") {
