@@ -96,20 +96,14 @@ func typed(keys string) (out []string) {
 	return out
 }
 
-// tasksTable is the table in docs/start/k9s.md.
-func tasksTable() string {
-	var b strings.Builder
-	shown := func(keys string) string {
-		return fmt.Sprintf("%d: `%s`", len(typed(keys)), strings.ReplaceAll(strings.Join(strings.Fields(keys), "` `"), "_", " "))
-	}
-	b.WriteString("| To | Keys in fathom | Keys in k9s |\n|---|---|---|\n")
+// tasksTotal is the sentence in docs/start/k9s.md.
+func tasksTotal() string {
 	var ours, theirs int
 	for _, t := range tasks {
-		fmt.Fprintf(&b, "| %s | %s | %s |\n", t.what, shown(t.fathomKeys()), shown(t.k9s))
 		ours, theirs = ours+len(typed(t.fathomKeys())), theirs+len(typed(t.k9s))
 	}
-	fmt.Fprintf(&b, "| All of these | %d | %d |\n", ours, theirs)
-	return b.String()
+
+	return fmt.Sprintf("[%d tasks](../../test/e2e/tasks_test.go) take %d keys in fathom and %d in k9s", len(tasks), ours, theirs)
 }
 
 // No task takes more keys than in k9s, but for one where fathom asks and k9s does not. The document for those who know k9s says how many.
@@ -124,8 +118,8 @@ func TestKeysLikeK9s(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := tasksTable(); !strings.Contains(string(text), want) {
-		t.Errorf("docs/start/k9s.md does not have this table:\n%s", want)
+	if want := tasksTotal(); !strings.Contains(string(text), want) {
+		t.Errorf("docs/start/k9s.md does not say:\n%s", want)
 	}
 	if got := typed("0 :dp enter ctrl+s"); !slices.Equal(got, []string{"0", ":", "d", "p", "\r", "\x13"}) {
 		t.Errorf("keys %q", got)
