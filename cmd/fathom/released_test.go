@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"fathom/analysis/audit"
+	"fathom/analysis/rollout"
 	"fathom/backup"
 	"fathom/cluster/doctor"
 	"fathom/cmd/fathom/app"
@@ -51,6 +52,8 @@ func TestReleasedInterface(t *testing.T) {
 	now.fields("snapshot status ", reflect.TypeFor[savedStatus]())
 	now.fields("snapshot drill ", reflect.TypeFor[backup.Report]())
 	now.fields("audit ", reflect.TypeFor[audit.Report]())
+	now.fields("follow ", reflect.TypeFor[rollout.Step]())
+	now.fields("forecast ", reflect.TypeFor[forecastReport]())
 	now.addEnumerations(t)
 	now.checkReleased(t, releasedFile)
 }

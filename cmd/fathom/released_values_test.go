@@ -93,6 +93,11 @@ func (o offered) addEnumerations(t *testing.T) {
 		{"capacity status", "analysis/capacity", `^(Schedulable|NotReady|Cordoned|MaxPods|Tainted)$`},
 		{"lose outcome", "analysis/schedule", `^(Pending|Lost|Waits|Unknown|Moves)$`},
 		{"rightsize advice", "analysis/rightsize", `^(Lower|Raise|Adjust|Keep|Skip)$`},
+		{"follow outcome", "analysis/rollout", `^(Complete|Failed|Paused|Superseded|Deleted|TimedOut|Unknown)$`},
+		{"follow type", "analysis/rollout", `^(Progress|Waiting|Cause|Warning|End)$`},
+		{"forecast category", "analysis/forecast", `^(Rejected|Loss|Fault|Reset|Unread|Reference|Stale|Audit)$`},
+		{"forecast when", "analysis/forecast", `^(Now|DuringRollout|AtRestart)$`},
+		{"doctor failure", "cluster", `^(LoginNeeded|Forbidden|Throttled|NotServed|Unreachable|Down)$`},
 		{"snapshot verdict", "backup", `^(Passed|Failed|Unknown|Refused|Whole|Unverified|Damaged)$`},
 	} {
 		for _, literal := range findStringLiterals(t, list.dir, regexp.MustCompile(list.identifiers)) {
