@@ -201,9 +201,9 @@ func (n node) checkStable(t *testing.T, o outage) {
 		if sample > 0 {
 			<-interval.C
 		}
-		got := n.sh(t, `fathom print host -o json | jq -r '.[0] | .cause + "\n" + .why + " " + .next'`)
+		got := n.sh(t, `fathom print host -o json | tee /run/sample.json | jq -r '.[0] | .cause + "\n" + .why + " " + .next'`)
 		if cause, text, _ := strings.Cut(got, "\n"); cause != o.cause || !want.MatchString(text) {
-			t.Errorf("sample %d: %s", sample+1, got)
+			t.Errorf("sample %d: %s", sample+1, n.sh(t, "cat /run/sample.json"))
 		}
 	}
 }
