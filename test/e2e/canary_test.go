@@ -257,6 +257,12 @@ func (x *screen) everyKey(half int) {
 				x.send(pty.Key("esc"))
 				x.settle()
 			}
+
+			// Esc does not undo a step into the past that has completed.
+			if id := string(b.Intent); strings.HasPrefix(id, "global.time-") || strings.HasPrefix(id, "global.change-") {
+				x.command("at now")
+				x.wait("the present", func(s *pty.Screen) bool { return !strings.Contains(s.Row(0), "PAST") })
+			}
 		}
 	}
 }
