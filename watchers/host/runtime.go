@@ -157,22 +157,33 @@ func (l *looking) runtime(ctx context.Context) {
 		return
 	}
 	r.Version = v.RuntimeName + " " + v.RuntimeVersion
-	if l.Pods, err = pods(ctx, client); err != nil {
+	if l.Pods, err = listCurrentPods(ctx, client); err != nil {
 		l.Pods = nil // half a list would make containers look absent
 		l.unknown(OfContainers, errors.New(status.Convert(err).Message()))
 	}
 }
 
-func pods(ctx context.Context, client cri.RuntimeServiceClient) ([]Pod, error) {
+// listCurrentPods lists again if a container was removed meanwhile. The kubelet removes one when its successor exits,
+// so the first list would show that successor as running, and no exit at all.
+func listCurrentPods(ctx context.Context, client cri.RuntimeServiceClient) ([]Pod, error) {
+	all, outdated, err := pods(ctx, client)
+	if outdated {
+		// A busy node removes containers all the time, but not twice in a row from the same crash loop.
+		all, _, err = pods(ctx, client)
+	}
+
+	return all, err
+}
+
+func pods(ctx context.Context, client cri.RuntimeServiceClient) (all []Pod, outdated bool, err error) {
 	sandboxes, err := client.ListPodSandbox(ctx, &cri.ListPodSandboxRequest{})
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	containers, err := client.ListContainers(ctx, &cri.ListContainersRequest{})
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
-	var all []Pod
 	at, ofSandbox := map[string]int{}, map[string]int{} // a pod gets a new sandbox when the old one has died
 	slices.SortFunc(sandboxes.Items, func(a, b *cri.PodSandbox) int { return cmp.Compare(a.CreatedAt, b.CreatedAt) })
 	for _, s := range sandboxes.Items {
@@ -197,6 +208,7 @@ func pods(ctx context.Context, client cri.RuntimeServiceClient) ([]Pod, error) {
 		if c.State == cri.ContainerState_CONTAINER_EXITED {
 			r, err := client.ContainerStatus(ctx, &cri.ContainerStatusRequest{ContainerId: c.Id})
 			if err != nil { // it was removed meanwhile
+				outdated = true
 				continue
 			}
 			s := r.GetStatus()
@@ -207,5 +219,5 @@ func pods(ctx context.Context, client cri.RuntimeServiceClient) ([]Pod, error) {
 	for i := range all {
 		slices.SortFunc(all[i].Containers, newestFirst)
 	}
-	return all, ctx.Err()
+	return all, outdated, ctx.Err()
 }
