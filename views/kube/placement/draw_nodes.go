@@ -141,7 +141,12 @@ func (p *placement) nodeCell(n *placedNode) (rune, theme.Style) {
 }
 
 func (p *placement) drawGroup(a draw.Area, y int, z *placedZone) {
-	name := cmp.Or(z.name, "no "+cmp.Or(p.pic.query.groupBy, "zone"))
+	label := cmp.Or(p.pic.query.groupBy, "zone")
+	name := cmp.Or(z.name, "no "+label)
+	if z.hasUnreadNode {
+		name = label + " unknown"
+	}
+
 	x := a.Text(1, y, theme.Title, safe.Bounded(name, 40))
 	x = a.Text(x+1, y, theme.Dim, safe.String(figure.Plural(z.to-z.from, "node")))
 

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/charmbracelet/x/ansi"
 	"github.com/charmbracelet/x/exp/golden"
 
 	"fathom/actions/registry"
@@ -99,6 +100,30 @@ func TestGoldenPlacement(t *testing.T) {
 					golden.RequireEqual(t, testviews.Rendered(p, p.env.Theme, size[0], size[1]))
 				})
 			}
+		}
+	}
+}
+
+func TestLabelsOfUnreadNodesAreUnknown(t *testing.T) {
+	for _, c := range []struct {
+		unread        bool
+		groupBy, want string
+	}{
+		{unread: false, want: "no zone 1 node"},
+		{unread: true, want: "zone unknown 1 node"},
+		{unread: false, groupBy: "disk", want: "no disk 1 node"},
+		{unread: true, groupBy: "disk", want: "disk unknown 1 node"},
+	} {
+		pic := placementFixture(1, 1, 3)
+		node := pic.Zones[0].Nodes[0]
+		node.Node.Zone, node.Node.Labels, node.Missing = "", "", c.unread
+
+		p := placementPane(t, false, pic, "")
+		p.Update(grouping(c.groupBy))
+		p.show(pic)
+
+		if got := ansi.Strip(testviews.Rendered(p, p.env.Theme, 120, 40)); !strings.Contains(got, c.want) {
+			t.Errorf("want %q in:\n%s", c.want, got)
 		}
 	}
 }
