@@ -2,6 +2,7 @@ package term
 
 import (
 	"os"
+	"runtime"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
@@ -69,6 +70,10 @@ func (k *keys) run(fd, stop int, send func(tea.Msg)) {
 		for _, m := range msgs {
 			send(m)
 		}
+
+		// The goroutine that received the keys is queued behind this one. If no core is idle, it would wait there until
+		// the runtime notices that this one is blocked in pollTerminal, which takes 10 ms or more.
+		runtime.Gosched()
 	}
 }
 
