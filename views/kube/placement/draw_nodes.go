@@ -143,8 +143,11 @@ func (p *placement) nodeCell(n *placedNode) (rune, theme.Style) {
 func (p *placement) drawGroup(a draw.Area, y int, z *placedZone) {
 	label := cmp.Or(p.pic.query.groupBy, "zone")
 	name := cmp.Or(z.name, "no "+label)
-	if z.hasUnreadNode {
+	switch {
+	case z.unreadNodes == z.to-z.from:
 		name = label + " unknown"
+	case z.unreadNodes > 0:
+		name = label + " unset or unknown"
 	}
 
 	x := a.Text(1, y, theme.Title, safe.Bounded(name, 40))

@@ -45,7 +45,7 @@ type placedZone struct {
 	name              string
 	from, to          int          // range of its nodes
 	load, allocatable kinds.Amount // of those that have a load
-	hasUnreadNode     bool         // only pods name it, so its labels are unknown
+	unreadNodes       int          // only pods name them, so their labels are unknown
 }
 
 // Limits of the widths of a node's name and problems.
@@ -157,7 +157,9 @@ func (p *placed) group() {
 		}
 
 		zone := &p.zones[len(p.zones)-1]
-		zone.hasUnreadNode = zone.hasUnreadNode || n.Missing
+		if n.Missing {
+			zone.unreadNodes++
+		}
 		if zone.to = i + 1; n.hasLoad {
 			zone.load, zone.allocatable = zone.load.Add(n.load), zone.allocatable.Add(n.Node.Allocatable)
 		}

@@ -106,17 +106,20 @@ func TestGoldenPlacement(t *testing.T) {
 
 func TestLabelsOfUnreadNodesAreUnknown(t *testing.T) {
 	for _, c := range []struct {
-		unread        bool
+		unread        int
 		groupBy, want string
 	}{
-		{unread: false, want: "no zone 1 node"},
-		{unread: true, want: "zone unknown 1 node"},
-		{unread: false, groupBy: "disk", want: "no disk 1 node"},
-		{unread: true, groupBy: "disk", want: "disk unknown 1 node"},
+		{unread: 0, want: "no zone 2 nodes"},
+		{unread: 1, want: "zone unset or unknown 2 nodes"},
+		{unread: 2, want: "zone unknown 2 nodes"},
+		{unread: 0, groupBy: "disk", want: "no disk 2 nodes"},
+		{unread: 1, groupBy: "disk", want: "disk unset or unknown 2 nodes"},
+		{unread: 2, groupBy: "disk", want: "disk unknown 2 nodes"},
 	} {
-		pic := placementFixture(1, 1, 3)
-		node := pic.Zones[0].Nodes[0]
-		node.Node.Zone, node.Node.Labels, node.Missing = "", "", c.unread
+		pic := placementFixture(1, 2, 3)
+		for i, node := range pic.Zones[0].Nodes {
+			node.Node.Zone, node.Node.Labels, node.Missing = "", "", i < c.unread
+		}
 
 		p := placementPane(t, false, pic, "")
 		p.Update(grouping(c.groupBy))
