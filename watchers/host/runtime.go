@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	cri "k8s.io/cri-api/pkg/apis/runtime/v1"
 
@@ -100,11 +101,13 @@ func (e *Evidence) IsPodOf(m *Manifest, pod string) bool {
 	return strings.HasPrefix(pod, m.Pod+"-") && !slices.ContainsFunc(e.Files, fitsBetter)
 }
 
+func (p Pod) isSystemPod() bool { return p.Static || p.Namespace == "kube-system" }
+
 // CrashedAddon returns the last run of a failing container in a system pod beside the control plane, such as
 // kube-proxy, CoreDNS or kube-vip. It is nil for any other pod.
 func (p Pod) CrashedAddon(now time.Time) *Container {
 	const stable = 10 * time.Second // a younger run may be the next turn of the loop
-	if p.Stopped || !p.Static && p.Namespace != "kube-system" {
+	if p.Stopped || !p.isSystemPod() {
 		return nil
 	}
 
@@ -166,23 +169,37 @@ func (l *looking) runtime(ctx context.Context) {
 // listCurrentPods lists again if a container was removed meanwhile. The kubelet removes one when its successor exits,
 // so the first list would show that successor as running, and no exit at all.
 func listCurrentPods(ctx context.Context, client cri.RuntimeServiceClient) ([]Pod, error) {
-	all, outdated, err := pods(ctx, client)
-	if outdated {
+	all, omitted, err := pods(ctx, client)
+	if len(omitted) > 0 {
 		// A busy node removes containers all the time, but not twice in a row from the same crash loop.
-		all, _, err = pods(ctx, client)
+		all, omitted, err = pods(ctx, client)
+	}
+
+	// As for the kubelet, only NotFound means that a container is gone. An application's unreadable container
+	// must not hide the control plane, whose diagnosis reads only the exits of system pods.
+	for _, container := range omitted {
+		if container.inSystemPod && status.Code(container.err) != codes.NotFound {
+			return nil, container.err
+		}
 	}
 
 	return all, err
 }
 
-func pods(ctx context.Context, client cri.RuntimeServiceClient) (all []Pod, outdated bool, err error) {
+// omittedContainer is an exited container whose status could not be read.
+type omittedContainer struct {
+	inSystemPod bool
+	err         error
+}
+
+func pods(ctx context.Context, client cri.RuntimeServiceClient) (all []Pod, omitted []omittedContainer, err error) {
 	sandboxes, err := client.ListPodSandbox(ctx, &cri.ListPodSandboxRequest{})
 	if err != nil {
-		return nil, false, err
+		return nil, nil, err
 	}
 	containers, err := client.ListContainers(ctx, &cri.ListContainersRequest{})
 	if err != nil {
-		return nil, false, err
+		return nil, nil, err
 	}
 	at, ofSandbox := map[string]int{}, map[string]int{} // a pod gets a new sandbox when the old one has died
 	slices.SortFunc(sandboxes.Items, func(a, b *cri.PodSandbox) int { return cmp.Compare(a.CreatedAt, b.CreatedAt) })
@@ -207,8 +224,8 @@ func pods(ctx context.Context, client cri.RuntimeServiceClient) (all []Pod, outd
 			Running: c.State == cri.ContainerState_CONTAINER_RUNNING, Created: time.Unix(0, c.CreatedAt)}
 		if c.State == cri.ContainerState_CONTAINER_EXITED {
 			r, err := client.ContainerStatus(ctx, &cri.ContainerStatusRequest{ContainerId: c.Id})
-			if err != nil { // it was removed meanwhile
-				outdated = true
+			if err != nil {
+				omitted = append(omitted, omittedContainer{inSystemPod: all[i].isSystemPod(), err: err})
 				continue
 			}
 			s := r.GetStatus()
@@ -219,5 +236,5 @@ func pods(ctx context.Context, client cri.RuntimeServiceClient) (all []Pod, outd
 	for i := range all {
 		slices.SortFunc(all[i].Containers, newestFirst)
 	}
-	return all, outdated, ctx.Err()
+	return all, omitted, ctx.Err()
 }
