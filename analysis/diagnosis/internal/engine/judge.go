@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"iter"
 	"maps"
+	"runtime"
 	"slices"
 	"time"
 
@@ -170,8 +171,15 @@ func (j *judge) refresh(now time.Time) (judged sets.Set[kinds.ObjectName], all b
 	}
 
 	j.clock.Now = now
+	yielded := time.Now()
 	for id := range j.due {
 		j.store(id, now)
+
+		// Beside the garbage collector, this can occupy the last core, and a key would wait for a whole time slice.
+		if time.Since(yielded) > time.Millisecond {
+			runtime.Gosched()
+			yielded = time.Now()
+		}
 	}
 
 	judged, j.due, j.allDue = j.due, sets.New[kinds.ObjectName](), false
