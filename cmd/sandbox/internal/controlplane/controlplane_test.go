@@ -173,10 +173,11 @@ func TestNames(t *testing.T) {
 
 func TestPortsAreDistinctAndOnLoopback(t *testing.T) {
 	s := &Spec{Members: 5}
-	peers, clients, err := s.ChoosePorts()
+	ports, err := s.ChoosePorts()
 	if err != nil {
 		t.Fatal(err)
 	}
+	defer ports.Release()
 	seen := map[int]bool{}
 	add := func(p int) {
 		if p == 0 || seen[p] {
@@ -202,7 +203,7 @@ func TestPortsAreDistinctAndOnLoopback(t *testing.T) {
 		_ = l.Close()
 	}
 	for i, m := range s.Etcd {
-		check(peers[i], m.Proxy)
-		check(clients[i], m.Client)
+		check(ports.Peers[i], m.Proxy)
+		check(ports.Clients[i], m.Client)
 	}
 }

@@ -6,8 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"os"
 	"strings"
 	"time"
@@ -184,76 +182,6 @@ func (s *Spec) Env() []string {
 		return []string{"GOGC=40"}
 	}
 	return nil
-}
-
-// ChoosePorts picks free loopback ports for everything but the proxies, whose
-// listeners the caller holds from now on: it gets them back in member order.
-func (s *Spec) ChoosePorts() (peers, clients []net.Listener, err error) {
-	p := picker{}
-	defer p.release()
-	s.APIServerPort = p.pick()
-	s.ControllerPort = p.pick()
-	s.SchedulerPort = p.pick()
-	s.KubeletPort = p.pick()
-	s.RealKubeletPort = p.pick()
-	s.Etcd = nil
-	for range s.Members {
-		m := MemberPorts{Listen: p.pick(), Peer: p.pick(), Metrics: p.pick()}
-		m.Proxy = p.pick()
-		m.Client = p.pick()
-		if p.err != nil {
-			break
-		}
-		clients = append(clients, p.keepLast())
-		peers = append(peers, p.keepLast())
-		s.Etcd = append(s.Etcd, m)
-	}
-	if p.err != nil {
-		for _, l := range append(peers, clients...) {
-			_ = l.Close()
-		}
-		return nil, nil, p.err
-	}
-	return peers, clients, nil
-}
-
-// picker holds every port it has given out until release, so that no two are
-// the same.
-type picker struct {
-	held []net.Listener
-	err  error
-}
-
-// The range lies below Linux's ephemeral ports (32768 and up): a port there
-// could be taken by somebody's outgoing connection while its child is down.
-const portMin, portMax = 20000, 32000
-
-func (p *picker) pick() int {
-	if p.err != nil {
-		return 0
-	}
-	for range 200 {
-		port := portMin + rand.IntN(portMax-portMin)
-		l, err := net.Listen("tcp4", fmt.Sprintf("127.0.0.1:%d", port))
-		if err == nil {
-			p.held = append(p.held, l)
-			return port
-		}
-	}
-	p.err = fmt.Errorf("no free loopback port between %d and %d found: end what uses them", portMin, portMax)
-	return 0
-}
-
-func (p *picker) keepLast() net.Listener {
-	last := p.held[len(p.held)-1]
-	p.held = p.held[:len(p.held)-1]
-	return last
-}
-
-func (p *picker) release() {
-	for _, l := range p.held {
-		_ = l.Close()
-	}
 }
 
 // BehaviourLabel on a pod says how it does badly: one of the Behaviours. kwok

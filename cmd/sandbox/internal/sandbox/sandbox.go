@@ -23,6 +23,7 @@ import (
 type Sandbox struct {
 	dir   layout.Dir
 	spec  *controlplane.Spec
+	ports controlplane.Ports
 	sup   *supervisor.Supervisor
 	peers *peerproxy.Network
 	front *clientproxy.Proxy
@@ -105,14 +106,15 @@ func (s *Sandbox) prepare() error {
 	s.spec.PID, s.spec.Started = os.Getpid(), s.began
 	nodes := s.nodes()
 	s.spec.NodeName, s.spec.AdvertiseAddress = nodes[0].Name, nodes[0].IP
-	peers, clients, err := s.spec.ChoosePorts()
+	ports, err := s.spec.ChoosePorts()
 	if err != nil {
 		return err
 	}
+	s.ports = ports
 	for i, m := range s.spec.Etcd {
 		name := layout.MemberName(i + 1)
-		s.peers.Add(name, peers[i], fmt.Sprintf("127.0.0.1:%d", m.Peer), func() int { return s.sup.PID(name) })
-		s.front.Add(name, clients[i], fmt.Sprintf("127.0.0.1:%d", m.Listen))
+		s.peers.Add(name, ports.Peers[i], fmt.Sprintf("127.0.0.1:%d", m.Peer), func() int { return s.sup.PID(name) })
+		s.front.Add(name, ports.Clients[i], fmt.Sprintf("127.0.0.1:%d", m.Listen))
 	}
 	// Saved first: it marks the directory as ours, should the rest fail.
 	if err := s.spec.Save(s.dir); err != nil {
@@ -144,6 +146,7 @@ func (s *Sandbox) end() {
 	s.sup.Close()
 	s.peers.Close()
 	s.front.Close()
+	s.ports.Release()
 	for _, p := range []string{s.dir.Ready(), s.dir.Seeded(), s.dir.Path() + "/" + layout.ControlSocket} {
 		_ = os.Remove(p)
 	}
