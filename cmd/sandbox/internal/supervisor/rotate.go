@@ -1,6 +1,7 @@
 package supervisor
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -58,6 +59,14 @@ func (r *rotatingFile) Write(p []byte) (int, error) {
 	n, _ := r.file.Write(p)
 	r.size += int64(n)
 	return len(p), nil
+}
+
+// lastLine returns "" if the log is empty or unreadable.
+func (r *rotatingFile) lastLine() string {
+	text, _ := os.ReadFile(r.path)
+	text = bytes.TrimSpace(text)
+
+	return string(text[bytes.LastIndexByte(text, '\n')+1:])
 }
 
 func (r *rotatingFile) Close() error {

@@ -144,7 +144,8 @@ func (s *Supervisor) reap(p *process, cmd *exec.Cmd, gone chan struct{}) {
 	if ran > steady {
 		p.backoff = minBackoff
 	}
-	s.notify("%s ended by itself (%s); starting it again in %s, its log is %s", p.spec.Name, p.exit, p.backoff, p.spec.Log)
+	s.notify("%s ended by itself (%s); starting it again in %s, its log is %s and ends with %.300q",
+		p.spec.Name, p.exit, p.backoff, p.spec.Log, p.log.lastLine())
 	time.AfterFunc(p.backoff, func() { s.revive(p, gone) })
 	p.backoff = min(2*p.backoff, maxBackoff)
 }
