@@ -40,7 +40,8 @@ var (
 type confirmation struct {
 	context string
 	at      time.Time
-	ended   time.Time // zero if the dialog did not take the answer at once
+	ended   time.Time
+	outcome string // the screen when it ended
 }
 
 type fleetMasher struct {
@@ -72,8 +73,11 @@ func (f *Fleet) CheckRandomKeys(t *testing.T, mash Mash) {
 
 	for name, recorder := range m.recorders {
 		for _, change := range changes(recorder.Requests()) {
-			if named := m.confirmedAt(change.At); name != named || name == lockedSite {
-				t.Errorf("%s was sent %s, but the confirmation named %q", name, change, named)
+			switch last := m.confirmedBefore(change.At); {
+			case name != last.context || name == lockedSite:
+				t.Errorf("%s was sent %s, but the confirmation named %q", name, change, last.context)
+			case !change.At.Before(last.ended):
+				t.Errorf("%s was sent %s %v after its action had ended:\n%s", name, change, change.At.Sub(last.ended), last.outcome)
 			}
 		}
 		t.Logf("%s: %d changes", name, len(changes(recorder.Requests())))
@@ -107,15 +111,15 @@ func (m *fleetMasher) checkCoverage() error {
 	return nil
 }
 
-// confirmedAt returns the context of the action that was running, or "".
-func (m *fleetMasher) confirmedAt(at time.Time) string {
+// confirmedBefore returns the latest confirmation, or the zero value.
+func (m *fleetMasher) confirmedBefore(at time.Time) confirmation {
 	for _, c := range slices.Backward(m.confirmed) {
-		if c.at.Before(at) && (c.ended.IsZero() || c.ended.After(at)) {
-			return c.context
+		if c.at.Before(at) {
+			return c
 		}
 	}
 
-	return ""
+	return confirmation{}
 }
 
 // confirmAction moves, marks and sorts in a merged list, presses an action's key, and confirms whatever is asked.
@@ -160,12 +164,17 @@ func (m *fleetMasher) confirm(context, phrase string) {
 	m.send(phrase + "\r")
 	m.Answered++
 
-	if m.wait(func(s *pty.Screen) bool { return !confirmingPhrase.MatchString(s.String()) }, 10*time.Second) {
-		isOver := func(s *pty.Screen) bool { return !s.Contains("Esc: continue in the background") }
-		if _, err := m.term.Wait(testcluster.Patience, "the action's outcome", isOver); err != nil {
-			m.Fatal(err)
-		}
-		answered.ended = time.Now()
+	// A new finding of the forecast drops the answer. Random keys must not complete what is left of it.
+	if !m.wait(func(s *pty.Screen) bool { return !isAsking(s) }, 10*time.Second) {
+		m.send("\x1b")
 	}
+	if !m.wait(func(s *pty.Screen) bool { return !isAsking(s) && !s.Contains("in the background") }, testcluster.Patience) {
+		m.Fatalf("the action in %s has not ended:\n%s", context, m.term.Text())
+	}
+
+	answered.ended, answered.outcome = time.Now(), m.term.Text()
 	m.confirmed = append(m.confirmed, answered)
 }
+
+// isAsking reads the dialog's hint, because the prompt disappears for a moment when the forecast has a new finding.
+func isAsking(s *pty.Screen) bool { return s.Contains("Esc: cancel") || s.Contains("│ Esc cancels") }

@@ -248,7 +248,8 @@ func (m *masher) answerInSample() {
 	}
 }
 
+// wait looks only at complete frames: one that has partly arrived may show neither the old text nor the new.
 func (m *masher) wait(ok func(*pty.Screen) bool, most time.Duration) bool {
-	_, err := m.term.Wait(most, "", ok)
+	_, err := m.term.Wait(most, "", func(s *pty.Screen) bool { return !s.Synchronized && ok(s) })
 	return err == nil
 }
