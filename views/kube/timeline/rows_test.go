@@ -90,6 +90,38 @@ func TestNewChangeAppearsAboveTheCursor(t *testing.T) {
 	}
 }
 
+// The journal may report an action before etcd does. Without a revision, its row is below the others of that second.
+func TestTopFollowsTheNewestChange(t *testing.T) {
+	cause := entryAt(0, "ConfigMap", "cause", "key mode removed")
+	patched := entryAt(30, "ConfigMap", "patched", "key colour changed")
+	patched.Revision = 7
+
+	journalled := entryAt(30, "ConfigMap", "journalled", "Revert: was reverted")
+	reverted := entryAt(30, "ConfigMap", "reverted", "key mode added")
+	reverted.Revision = 8
+
+	for command, beforeTop := range map[string]*history.Change{
+		"timeline":                              patched,
+		"timeline --fault 2026-03-01T12:00:10Z": cause,
+	} {
+		t.Run(command, func(t *testing.T) {
+			p := openWithoutTracker(t, pane.Ref{Namespace: "shop", Command: command})
+
+			showEntries(t, p, cause)
+			showEntries(t, p, cause, journalled, patched)
+			if got := p.selected(); got != beforeTop {
+				t.Errorf("before Top, the cursor is on %s, want %s", got.Key, beforeTop.Key)
+			}
+
+			p.Do(keymap.Top)
+			showEntries(t, p, cause, patched, reverted)
+			if got := p.selected(); got != reverted {
+				t.Errorf("after Top, the cursor is on %s, want %s", got.Key, reverted.Key)
+			}
+		})
+	}
+}
+
 func TestShortenedObjectKeepsItsKind(t *testing.T) {
 	p := openWithoutTracker(t, pane.Ref{Namespace: "shop"})
 	showEntries(t, p,

@@ -140,9 +140,7 @@ func newPane(env *views.Env, ref pane.Ref) (*timelinePane, error) {
 	})
 	p.Table.ShowNewRows()
 	p.SeparateDays(dateOf)
-	if !p.seeking {
-		p.Table.FollowTop(func() int { return 0 })
-	}
+	p.Table.FollowTop(func() int { return 0 }) // until the user, or a fault's suspect, moves the cursor
 
 	return p, err
 }
