@@ -1,10 +1,12 @@
 package e2e
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"fathom/internal/testutil/scenario"
@@ -24,7 +26,8 @@ func TestIdleEtcd(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, l := range leases.Leases { // each would expire by a raft proposal
-		if _, err := cli.Revoke(t.Context(), l.ID); err != nil {
+		_, err := cli.Revoke(t.Context(), l.ID)
+		if hasExpired := errors.Is(err, rpctypes.ErrLeaseNotFound); err != nil && !hasExpired {
 			t.Fatal(err)
 		}
 	}
