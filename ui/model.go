@@ -72,6 +72,7 @@ type Model struct {
 	going    *switching // nil unless sources are being opened
 	retries  int        // views that wait for discovery
 	lastKey  string
+	hold     filterHold
 	ahead    []tea.KeyPressMsg // typed after an action's key, before its dialog opened
 	awaited  time.Time         // until then, what the last key asks for may open: a question or a terminal
 	asker    pane.Pane         // the pane whose key asks for a change; nil if the last key did not
@@ -192,7 +193,7 @@ func (m *Model) Update(msg tea.Msg) (_ tea.Model, cmd tea.Cmd) {
 	if chain, ok := msg.(tickMsg); ok {
 		return m, m.ticked(uint64(chain))
 	}
-	return m, tea.Batch(m.deliver(msg), m.stirred(), m.follow())
+	return m, tea.Batch(m.receive(msg), m.stirred(), m.follow())
 }
 
 func (m *Model) ticked(chain uint64) tea.Cmd {
@@ -205,6 +206,9 @@ func (m *Model) ticked(chain uint64) tea.Cmd {
 	}
 	m.trim()
 	cmd := m.tick()
+	if more := m.releaseHeldInput(); more != nil {
+		cmd = tea.Batch(cmd, more)
+	}
 	if more := m.follow(); more != nil { // a batch allocates, and most ticks have no news
 		cmd = tea.Batch(cmd, more)
 	}

@@ -179,6 +179,7 @@ func (p *prompt) accept(m *Model) tea.Cmd {
 		}
 		m.source().Memory.Filtered(value, m.source().Private(m.pane().Ref().View, m.pane().Ref().Object))
 		m.prompt = nil
+		m.hold.begin(m.o.Now())
 		return nil
 	}
 	m.prompt = nil

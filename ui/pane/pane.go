@@ -58,6 +58,9 @@ type Filterer interface {
 	SetFilter(expr string) error
 }
 
+// BackgroundFilterer is a Filterer that filters in another goroutine. Once IsFilterPending is false, Sync takes the result.
+type BackgroundFilterer interface{ IsFilterPending() bool }
+
 // Drafter is a Filterer that knows which part of an expression is complete. DraftFilter applies that part, like SetFilter,
 // while the user types.
 type Drafter interface{ DraftFilter(expr string) error }

@@ -351,10 +351,19 @@ func searchable(f filter.Filter, all []Column) []Column {
 	})
 }
 
+// IsFilterPending implements pane.BackgroundFilterer.
+func (p *Pane) IsFilterPending() bool {
+	return p.feed != nil && p.filtered != "" && !p.hasNewFilter(p.feed.Snapshot())
+}
+
+// hasNewFilter allows for a later query that has overtaken the filter's own.
+func (p *Pane) hasNewFilter(s *feed.Snapshot) bool {
+	return s.Tag == p.filtered || p.filtered != "" && s.Tag == fmt.Sprint(p.tag)
+}
+
 // noteFiltered keeps the rows that a new filter hides from counting as gone.
 func (p *Pane) noteFiltered(s *feed.Snapshot) {
-	hasFilter := s.Tag == p.filtered || p.filtered != "" && s.Tag == fmt.Sprint(p.tag) // a later query may have overtaken its own
-	if !hasFilter {
+	if !p.hasNewFilter(s) {
 		return
 	}
 

@@ -80,6 +80,16 @@ func (p *placement) isFiltered() bool {
 	return p.snap.Gen > 0 && p.pic.query.matcher == cmp.Or(p.filtered, p.linked)
 }
 
+// IsFilterPending implements pane.BackgroundFilterer.
+func (p *placement) IsFilterPending() bool {
+	if p.source == nil {
+		return false
+	}
+
+	newest := p.source.Snapshot()
+	return newest.Gen > 0 && newest.Value.query.matcher != cmp.Or(p.filtered, p.linked)
+}
+
 // ask has the picture built again if the query has changed.
 func (p *placement) ask() {
 	if q := p.currentQuery(); p.source != nil && q != *p.asked.Load() {
