@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"fathom/internal/testutil/testclock"
@@ -22,10 +23,10 @@ const kubeSystem = "/api/v1/namespaces/kube-system"
 // not found.
 type Server struct {
 	*httptest.Server
+	hung atomic.Bool
 
 	mu      sync.Mutex
 	answers map[string]string // by path
-	hung    bool
 }
 
 // Start starts a server that ends with the test. Each request is first passed to the functions in first, which return
@@ -42,6 +43,12 @@ func Start(t testing.TB, first ...func(w http.ResponseWriter, r *http.Request) b
 				{"name":"configmaps","singularName":"configmap","namespaced":true,"kind":"ConfigMap","verbs":["get","list","watch"]}]}`,
 	}}
 	s.Server = testclock.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if s.hung.Load() {
+			_, _ = io.Copy(io.Discard, r.Body) // net/http notices a closed connection only after the body
+			<-r.Context().Done()
+			return
+		}
+
 		w.Header().Set("Content-Type", "application/json")
 		for _, answered := range first {
 			if answered(w, r) {
@@ -61,12 +68,8 @@ func Start(t testing.TB, first ...func(w http.ResponseWriter, r *http.Request) b
 func (s *Server) answer(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	answer, ok := s.answers[r.URL.Path]
-	hung := s.hung
 	s.mu.Unlock()
 	switch {
-	case hung:
-		_, _ = io.Copy(io.Discard, r.Body) // net/http notices a closed connection only after the body
-		<-r.Context().Done()
 	case r.Method != http.MethodGet || !ok:
 		Fail(w, http.StatusNotFound, "NotFound", "the server could not find the requested resource")
 	case answer == "":
@@ -105,11 +108,7 @@ func KubeSystem(uid string) string {
 }
 
 // Hang makes the server stop responding, like a process that was stopped.
-func (s *Server) Hang() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.hung = true
-}
+func (s *Server) Hang() { s.hung.Store(true) }
 
 // Kubeconfig writes a kubeconfig with one context to a folder and returns its path. name is the name of the context and
 // its cluster, and user the JSON with the credentials of the user admin. The server's certificate is not verified.

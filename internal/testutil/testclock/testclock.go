@@ -133,5 +133,17 @@ func Dial(ctx context.Context, network, address string) (net.Conn, error) {
 // NewServer returns an HTTP server on [Listen] that has not been started.
 func NewServer(t testing.TB, h http.Handler) *httptest.Server {
 	t.Helper()
-	return &httptest.Server{Listener: Listen(t, 0), Config: &http.Server{Handler: h}}
+	return &httptest.Server{Listener: Listen(t, 0), Config: &http.Server{Handler: abortIfCancelled(h)}}
+}
+
+// abortIfCancelled keeps a handler that hangs until its request is cancelled from answering with net/http's default, 200.
+// A TLS client announces its close first, and may still read that answer.
+func abortIfCancelled(h http.Handler) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		h.ServeHTTP(w, r)
+
+		if r.Context().Err() != nil {
+			panic(http.ErrAbortHandler)
+		}
+	}
 }
