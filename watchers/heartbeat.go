@@ -201,6 +201,11 @@ func (b *heartbeat) ask(ctx context.Context, path string, timeout time.Duration)
 		defer body.Close()
 		_, _ = io.CopyN(io.Discard, body, 4096)
 	}
+
+	// A proxy may answer the cancellation itself, and net/http can still return that answer.
+	if isAnswered := err == nil || statusCode(err) != 0; isAnswered && ctx.Err() != nil {
+		return 0, ctx.Err()
+	}
 	if code := statusCode(err); code != 0 && code < http.StatusInternalServerError {
 		return int(code), nil
 	}
