@@ -56,7 +56,7 @@ func newChooser(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	}
 
 	return list.New(env, r, list.Spec{
-		One: "Service",
+		One: "Service", Ages: true,
 		Above: func(a draw.Area) int {
 			return list.Sentence(document.Padded(a), 0, 1, theme.Dim, "Enter queries a Service, and remembers it.")
 		},

@@ -254,6 +254,17 @@ func (p *timelinePane) Authors() *kube.Authors { return p.users }
 // Progress implements views.Progressor.
 func (p *timelinePane) Progress() string { return p.users.Progress() }
 
+// State implements Pane. While the API server is down, the rows stay and new ones are missed.
+func (p *timelinePane) State() feed.State {
+	state, health := p.Pane.State(), p.Env.Hub.Health()
+	if state.Phase == feed.Live && health.Down {
+		state.Phase, state.Since = feed.Stale, health.LastOK
+		state.Why = cmp.Or(state.Why, health.Why)
+	}
+
+	return state
+}
+
 // Title implements Pane.
 func (p *timelinePane) Title() pane.Title {
 	title := p.Pane.Title()
@@ -386,7 +397,7 @@ func (p *timelinePane) Stop() bool {
 
 // Print implements Printer. It waits until every source has been read.
 func (p *timelinePane) Print(wide bool) (views.Printed, bool, error) {
-	switch state := p.State(); {
+	switch state := p.Pane.State(); { // stale rows are printed too
 	case p.shown.Err != nil:
 		return views.Printed{}, false, p.shown.Err
 	case state.Phase != feed.Live || state.Doing != "" || p.shown.Reading != "":
