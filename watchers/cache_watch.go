@@ -23,6 +23,8 @@ const (
 	unreachedKept = 5 * time.Second
 	// emptyKept is for custom resources without objects. A cluster may have hundreds, which are not worth their watches.
 	emptyKept = 4*time.Minute + 45*time.Second
+	// unusedObjectKept is for one object whose changes a watch reports. It outlasts the minute between two examinations of a fault.
+	unusedObjectKept = 2 * time.Minute
 
 	mostCacheWatches = 150
 )
@@ -130,6 +132,10 @@ func (e *cacheEntry) isWanted() bool {
 }
 
 func (e *cacheEntry) isOver(now time.Time, grace time.Duration, watchesLag bool) bool {
+	if isOneObject := e.name != ""; isOneObject && e.isCovered {
+		grace = max(grace, unusedObjectKept)
+	}
+
 	isKeptCurrent := e.stopWatch != nil || e.isCovered
 	isUnused := len(e.readers) == 0 && now.Sub(e.lastUsed) > grace
 

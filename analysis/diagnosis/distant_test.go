@@ -96,6 +96,35 @@ func TestKindsAreReadInParallelAndThenWatched(t *testing.T) {
 	})
 }
 
+func TestExaminationsReadAPodAgainOnlyAfterItHasChanged(t *testing.T) {
+	const pod = `{apiVersion: v1, kind: Pod, metadata: {name: web, namespace: shop}, spec: {nodeName: a, containers: [{name: app}]},
+		status: {phase: Running, containerStatuses: [{name: app, restartCount: %d, state: {waiting: {reason: CrashLoopBackOff}},
+		lastState: {terminated: {exitCode: 1}}}]}}`
+
+	synctest.Test(t, func(t *testing.T) {
+		server := testlive.Start(t)
+		server.Put(fmt.Sprintf(pod, 5))
+
+		hub := server.Hub(watchers.Options{})
+		incidents := New(hub, nil).Incidents(hub.Group(), Scope{}, &Request{})
+		defer incidents.Close()
+
+		wantOneRead := func(when string) {
+			t.Helper()
+			<-time.After(5 * examineAgain)
+
+			reads := slices.DeleteFunc(server.Take(), func(request string) bool { return !strings.HasSuffix(request, "/pods/web") })
+			if len(reads) != 1 {
+				t.Errorf("%s: want one read of the pod, got %q", when, reads)
+			}
+		}
+		wantOneRead("at first")
+
+		server.Put(fmt.Sprintf(pod, 6))
+		wantOneRead("after a restart")
+	})
+}
+
 func TestBufferedWatchesAreNotTrusted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := distantServer(t)
