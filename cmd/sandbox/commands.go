@@ -113,6 +113,7 @@ func (a *app) up() *cobra.Command {
 	f.IntVar(&spec.Nodes, "nodes", 12, "number of simulated nodes")
 	f.IntVar(&spec.Zones, "zones", 3, "number of zones the nodes are spread over")
 	f.StringVar(&spec.Seed, "seed", controlplane.SeedSample, "workloads to start with: sample, demo or none")
+	f.BoolVar(&spec.Steady, "steady", false, "keep the sample's pods: no CronJob run, scale-up or eviction from an unreachable node")
 	f.BoolVar(&spec.Encrypt, "encrypt", false, "encrypt Secrets at rest (secretbox)")
 	f.StringVar(&spec.AuditPolicy, "audit-policy", "", "write an audit log with this policy file, to /etc/kubernetes/audit in the host tree")
 	f.BoolVar(&spec.Fsync, "fsync", false, "let etcd fsync its log; off by default, the data dies with the sandbox anyway")

@@ -352,7 +352,7 @@ func TestKilledParentLeavesNothing(t *testing.T) {
 
 func TestSampleSeedSettles(t *testing.T) {
 	integration(t)
-	r := start(t)
+	r := start(t, "--steady")
 	began := time.Now()
 	r.must("wait", "--timeout", "3m")
 	t.Logf("sample workloads settled %.1fs after ready", time.Since(began).Seconds())

@@ -4,11 +4,9 @@ import (
 	"context"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -37,9 +35,7 @@ func podTerminating(t *testing.T, c *testcluster.Cluster, namespace, name string
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The controllers evict the pods of the sample's lost node five minutes after the start, and say so.
-	evicted := slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool { return c.Type == corev1.DisruptionTarget })
-	return p.DeletionTimestamp != nil && !evicted
+	return p.DeletionTimestamp != nil
 }
 
 // TestDelete deletes a pod with the keys, and asks an independent client whether it is gone.

@@ -40,7 +40,7 @@ func TestMain(m *testing.M) {
 }
 
 var (
-	withSample = &sandbox{rank: 2, favoured: true}
+	withSample = &sandbox{args: []string{"--steady"}, rank: 2, favoured: true}
 	onlyEtcd   = &sandbox{args: []string{"--etcd-only"}}
 	empty      = &sandbox{args: []string{"--seed", "none", "--nodes", "2", "--members", "1", "--lean"}, rank: 1}
 )

@@ -61,7 +61,7 @@ type sandbox struct {
 
 func startSandbox(t *testing.T, args ...string) *sandbox {
 	t.Helper()
-	c := testcluster.Start(t, args...)
+	c := testcluster.Start(t, append(args, "--steady")...)
 	return &sandbox{c, kubernetes.NewForConfigOrDie(testsandbox.Config(t, c))}
 }
 

@@ -112,6 +112,9 @@ func (s *Spec) apiserverExtra() []string {
 		// A member that hangs must not hold requests for a minute.
 		"--etcd-healthcheck-timeout=5s",
 	}
+	if s.Steady {
+		flags = append(flags, "--default-unreachable-toleration-seconds=86400")
+	}
 	if s.Tunnel() != "" {
 		flags = append(flags, "--egress-selector-config-file="+egressConfigPath)
 	}

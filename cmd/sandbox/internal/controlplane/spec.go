@@ -68,6 +68,8 @@ type Spec struct {
 	QuotaBytes  int64  `json:"quotaBytes,omitempty"`
 	// Lean trades processor time for memory: see Env.
 	Lean bool `json:"lean,omitempty"`
+	// Steady keeps the sample from gaining or losing pods as time passes.
+	Steady bool `json:"steady,omitempty"`
 	// EtcdOnly leaves everything but the etcd members away.
 	EtcdOnly bool `json:"etcdOnly,omitempty"`
 	// CertFor is how long the leaf certificates are valid; 0 means a year.

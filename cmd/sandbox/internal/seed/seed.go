@@ -68,6 +68,11 @@ func (s *Sample) Run(ctx context.Context, config *rest.Config) error {
 	}
 	a := newApplier(s.client, s.dynamic)
 	for _, obj := range objects {
+		if s.Spec.Steady {
+			if err := holdSteady(obj, time.Now()); err != nil {
+				return err
+			}
+		}
 		if err := a.create(ctx, obj); err != nil {
 			return err
 		}
