@@ -42,12 +42,10 @@ func testDrain(t *testing.T, s *sandbox) {
 		must(t, err)
 	}
 	bare := podOf("bare")
+	s.Kubectl(t, "wait", "--for=create", "serviceaccount/default", "-n", drainSpace, "--timeout", patience.String())
 	_, err = core.Pods(drainSpace).Create(t.Context(), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "bare"}, Spec: bare.Spec}, metav1.CreateOptions{})
 	must(t, err)
-	eventually(t, "seven pods on drain-1, and what their budgets allow", func(ctx context.Context) bool {
-		b, err := s.kube.PolicyV1().PodDisruptionBudgets(drainSpace).Get(ctx, "web", metav1.GetOptions{})
-		return err == nil && b.Status.DisruptionsAllowed == 1 && len(s.podsOf(t, "drain-1", true)) == 7
-	})
+	s.awaitDrainSetUp(t)
 	s.open(t, "drain-2", "drain-3")
 	stay := s.daemons(t)
 
@@ -124,6 +122,29 @@ func testDrain(t *testing.T, s *sandbox) {
 	eventually(t, "the pods to leave a node with a taint", func(context.Context) bool { return len(s.podsOf(t, node.Name, false)) == 0 })
 	if o = r.Act("nodes.taint", "ill-", target); o.Status != actions.Done {
 		t.Errorf("outcome %+v", o)
+	}
+}
+
+// awaitDrainSetUp waits for each controller whose results the forecast reads.
+func (s *sandbox) awaitDrainSetUp(t *testing.T) {
+	t.Helper()
+
+	eventually(t, "seven pods and two DaemonSet pods on drain-1", func(context.Context) bool {
+		return len(s.podsOf(t, "drain-1", true)) == 7 && len(s.daemons(t)) == 2
+	})
+
+	for name, healthy := range map[string]int32{"web": 3, "single": 1} {
+		eventually(t, "the status of PDB "+name, func(ctx context.Context) bool {
+			pdb, err := s.kube.PolicyV1().PodDisruptionBudgets(drainSpace).Get(ctx, name, metav1.GetOptions{})
+			return err == nil && pdb.Status.CurrentHealthy == healthy
+		})
+	}
+
+	for _, name := range []string{"drain-2", "drain-3"} {
+		eventually(t, name+" without a new node's not-ready taint", func(ctx context.Context) bool {
+			node, err := s.kube.CoreV1().Nodes().Get(ctx, name, metav1.GetOptions{})
+			return err == nil && len(node.Spec.Taints) == 0
+		})
 	}
 }
 
