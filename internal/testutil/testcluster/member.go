@@ -2,21 +2,12 @@ package testcluster
 
 import (
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 )
-
-// FreePort is a port of the loopback address that nobody listened on a moment ago.
-func FreePort(t testing.TB) int {
-	t.Helper()
-	l := listen(t)
-	defer l.Close()
-	return l.Addr().(*net.TCPAddr).Port
-}
 
 // JoinMember starts one more etcd member of a sandbox with the command line that `member add` has led to ("etcd --name=... \ ...").
 // Folders, client URLs and certificates are the sandbox's; the rest is as given. The member ends when the test does, or with the
