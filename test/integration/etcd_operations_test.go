@@ -9,7 +9,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -17,6 +19,7 @@ import (
 
 	"fathom/actions"
 	etcdactions "fathom/actions/etcd"
+	"fathom/internal/run"
 	"fathom/internal/testutil/testactions"
 	"fathom/internal/testutil/testcluster"
 	"fathom/internal/testutil/testsandbox"
@@ -334,15 +337,9 @@ func TestEtcdDefragmentationKilled(t *testing.T) {
 	}
 	snap := filepath.Join(root, "var/lib/etcd/member/snap")
 	out := make(chan actions.Outcome, 1)
-	target := e.targetOf(m)
+	target, pid := e.targetOf(m), e.c.PID(t, m.Name)
 	go func() { out <- e.Act("members.defragment", "", target) }()
-	await(t, "the new database file", func() error {
-		tmp, err := filepath.Glob(filepath.Join(snap, "db.tmp.*"))
-		if err == nil && len(tmp) == 0 {
-			err = errors.New("not there yet")
-		}
-		return err
-	})
+	freezeOnceFileExists(t, pid, filepath.Join(snap, "db.tmp.*"))
 	e.c.Run(t, "kill", m.Name)
 	o := <-out
 	t.Log(o.Message)
@@ -365,4 +362,24 @@ func TestEtcdDefragmentationKilled(t *testing.T) {
 		return err == nil
 	})
 	e.do("members.defragment", "", e.targetOf(m))
+}
+
+// freezeOnceFileExists polls faster than await, because a fast disk finishes a defragmentation within a second.
+func freezeOnceFileExists(t *testing.T, pid int, pattern string) {
+	t.Helper()
+
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+
+	for run.Sleep(ctx, time.Millisecond, nil) {
+		found, err := filepath.Glob(pattern)
+		must(t, err)
+
+		if len(found) > 0 {
+			must(t, syscall.Kill(pid, syscall.SIGSTOP))
+			return
+		}
+	}
+
+	t.Fatalf("never seen: %s", pattern)
 }
