@@ -22,7 +22,7 @@ var withoutCase = map[string]string{
 	"graphs":          "it needs a Prometheus; see ../monitoring",
 	"firing":          "it needs a Prometheus; see ../monitoring",
 	"rightsize":       "it needs a Prometheus; see ../monitoring",
-	"monitoring":      "it needs an API server, and concludes nothing",
+	"monitoring":      "it needs an API server; see cmd/fathom/monitoring_test.go",
 	"shell":           "it is a terminal",
 	"attach":          "it is a terminal",
 	"console":         "it is a terminal",

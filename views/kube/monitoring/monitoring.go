@@ -17,6 +17,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/document"
+	"fathom/views/kube"
 	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
@@ -60,7 +61,9 @@ func newChooser(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		Above: func(a draw.Area) int {
 			return list.Sentence(document.Padded(a), 0, 1, theme.Dim, "Enter queries a Service, and remembers it.")
 		},
-		None: "No Service looks like a Prometheus. Type :monitoring NAMESPACE/SERVICE:PORT, or configure a URL.",
+		Empty: func(state feed.State) string {
+			return kube.NothingFound("No Service looks like a Prometheus.")(state) + " Type :monitoring NAMESPACE/SERVICE:PORT, or configure a URL."
+		},
 		Columns: []list.Column{
 			list.Word("ADDRESS", "address", (*candidate).GetName).Styled(theme.Strong).WithMax(90).WithPriority(0),
 			list.Word("PRODUCT", "product", func(c *candidate) string { return c.product }), list.Styled("STATUS", "status", status),
