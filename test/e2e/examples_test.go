@@ -55,10 +55,9 @@ func TestExamples(t *testing.T) {
 	}
 }
 
-// runExamples works in a directory that has the samples where a clone has them.
+// runExamples works in a directory that has the samples where a clone has them. Pages take turns: a demo starts
+// three etcd members, and a dozen at once outlast the default timeout of the commands.
 func runExamples(t *testing.T, examples []string) {
-	t.Parallel()
-
 	dir, bin := t.TempDir(), filepath.Dir(testcluster.Binary(t, "fathom"))
 	for _, name := range []string{"cmd", "docs"} {
 		if err := os.Symlink(filepath.Join(bin, "..", name), filepath.Join(dir, name)); err != nil {
