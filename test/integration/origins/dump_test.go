@@ -7,7 +7,6 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/testutil/testcluster"
-	"fathom/internal/testutil/testenv"
 	"fathom/views"
 	"fathom/watchers/stored"
 )
@@ -36,7 +35,7 @@ func testDump(t *testing.T, c *testcluster.Cluster, conn *cluster.Cluster) {
 				rows := func(env *views.Env) string {
 					return unlike.ReplaceAllString(printed(t, catalog(t, env, file.Saved), line), "$1")
 				}
-				same(t, rows(testenv.Of(t, conn)), rows(from(t, conn, file)), word)
+				same(t, rows(servedEnv(t, conn)), rows(from(t, conn, file)), word)
 			})
 		})
 	}

@@ -25,6 +25,7 @@ import (
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -64,7 +65,7 @@ func TestSameOnEveryOrigin(t *testing.T) {
 	copied, objects := copyOf(t, conn.Kube())
 	now := time.Now().Add(-time.Hour) // so that it does not show when something was read
 	both := func(t *testing.T) (served, held *views.Catalog) {
-		return catalog(t, testenv.Of(t, conn), now), catalog(t, testenv.OfOrigin(t, copied), now)
+		return catalog(t, servedEnv(t, conn), now), catalog(t, testenv.OfOrigin(t, copied), now)
 	}
 
 	var wg sync.WaitGroup // lists mostly wait
@@ -159,6 +160,19 @@ func copyOf(t *testing.T, k *cluster.Kube) (to *testorigin.Origin, some []pane.O
 		}
 	}
 	return to, some
+}
+
+// servedEnv reads from the API server. Dozens of views load at once, so a late heartbeat must not count as an outage.
+func servedEnv(t *testing.T, conn *cluster.Cluster) *views.Env {
+	env := testenv.Picture(false)
+	env.Cluster, env.Group = conn, testviews.Group(t)
+	env.Changes = env.Group.Child()
+
+	var err error
+	env.Hub, err = watchers.NewHub(env.Group, conn.Kube().Config(), watchers.Options{Client: conn.Kube().ClientFor, BeatTimeout: patience})
+	must(t, err)
+
+	return env
 }
 
 // catalog returns the views of an environment whose clock stands still.

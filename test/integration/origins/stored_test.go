@@ -18,7 +18,6 @@ import (
 	"fathom/cluster"
 	"fathom/internal/diff/edits"
 	"fathom/internal/testutil/testcluster"
-	"fathom/internal/testutil/testenv"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
@@ -39,7 +38,7 @@ func snapshotOf(t *testing.T, c *testcluster.Cluster) *stored.Origin {
 
 // from returns an environment whose objects come from an origin.
 func from(t *testing.T, conn *cluster.Cluster, o *stored.Origin) *views.Env {
-	env := testenv.Of(t, conn)
+	env := servedEnv(t, conn)
 	env.Hub = watchers.NewHubOf(env.Group, o, watchers.Options{Saved: o.Saved})
 	return env
 }
@@ -51,7 +50,7 @@ var notStored = []string{"componentstatuses", "events.events.k8s.io", "nodes.met
 func testStoredObjects(t *testing.T, c *testcluster.Cluster, conn *cluster.Cluster) {
 	known, err := conn.Kube().ResourcesNow(t.Context())
 	must(t, err)
-	served := catalog(t, testenv.Of(t, conn), time.Now())
+	served := catalog(t, servedEnv(t, conn), time.Now())
 	for _, o := range []*stored.Origin{stored.OfEtcd(conn.Etcd(), nil), snapshotOf(t, c)} {
 		env := from(t, conn, o)
 		held := catalog(t, env, time.Now())
@@ -124,7 +123,7 @@ func testStoredViews(t *testing.T, c *testcluster.Cluster, conn *cluster.Cluster
 				rows := func(env *views.Env) string {
 					return unlike.ReplaceAllString(printed(t, catalog(t, env, file.Saved), line), "$1")
 				}
-				want := rows(testenv.Of(t, conn))
+				want := rows(servedEnv(t, conn))
 				for _, o := range []*stored.Origin{stored.OfEtcd(conn.Etcd(), nil), file} {
 					same(t, want, rows(from(t, conn, o)), word)
 				}

@@ -13,7 +13,6 @@ import (
 	"fathom/cluster"
 	"fathom/internal/finding"
 	"fathom/internal/testutil/testcluster"
-	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -32,7 +31,7 @@ func (s said) isFault() bool { return s.Verdict == "down" || s.Verdict == "degra
 
 // testOneVerdict compares what its own list says of each object with what all other views say.
 func testOneVerdict(t *testing.T, conn *cluster.Cluster) {
-	env := testenv.Of(t, conn)
+	env := servedEnv(t, conn)
 	cat := catalog(t, env, time.Now())
 	var mu sync.Mutex
 	rows, wg := map[string][]said{}, sync.WaitGroup{}
