@@ -155,6 +155,7 @@ func proveOutages(t *testing.T, quarter int) {
 	n.script(t, "stage.sh", "snapshot") // a restore would be possible
 	for _, o := range outages[len(outages)*(quarter-1)/4 : len(outages)*quarter/4] {
 		t.Run(o.name, func(t *testing.T) {
+			defer n.await(t, kubectl+" -n kube-system rollout status deployment/coredns --timeout 5s") // doctor reports it only later
 			defer n.healthy(t)
 			defer n.script(t, "stage.sh", "fix")
 			n.stage(t, o.name)
