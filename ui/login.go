@@ -40,7 +40,6 @@ func (m *Model) logsIn(key string) bool {
 
 // loggedIn does not refresh the source, which would run a plugin again that the user has just cancelled.
 func (m *Model) loggedIn(msg pane.LoggedInMsg) tea.Cmd {
-	m.loggingIn = false
 	if msg.Err != nil {
 		m.failed(msg.Err)
 		return nil

@@ -292,6 +292,8 @@ func (m *Model) update(from binding, msg tea.Msg) tea.Cmd {
 		m.refuse(msg.to, msg.why.String())
 	case pane.GoneMsg:
 		return m.gone(from.namespaceOwner(), msg)
+	case tea.ResumeMsg: // keys can overtake the LoggedInMsg, but not this
+		m.loggingIn = false
 	case pane.LoggedInMsg:
 		return m.loggedIn(msg)
 	case retryMsg:

@@ -81,17 +81,14 @@ func AwaitEnter(ctx context.Context, terminal *os.File) {
 	}
 }
 
-// takeBack takes the terminal again after it was given to another program.
+// takeBack takes the terminal again after it was given to another program. The model gets a ResumeMsg before any key.
 func (s *Screen) takeBack() error {
 	if err := s.take(); err != nil {
 		return err
 	}
-	if err := s.listen(); err != nil {
-		return err
-	}
 	s.p.Send(tea.WindowSizeMsg{})
 	s.p.Send(tea.ResumeMsg{})
-	return nil
+	return s.listen()
 }
 
 // handle handles a signal while a command has the terminal. It returns true if there is nothing else to do. Keys that
