@@ -113,6 +113,8 @@ func logInForScreen(ctx context.Context, c *cluster.Cluster) error {
 	fmt.Println(safe.Sprintf("Logging in to context %s (Ctrl-C cancels)", c.Identity().Context))
 	err := c.LogIn(ctx, credentials.Terminal{In: os.Stdin, Out: os.Stdout})
 	if errors.Is(err, credentials.ErrCancelled) {
+		// If the plugin has handled Ctrl-C first, our signal would end fathom or the next login. Its arrival ends ctx.
+		run.Sleep(ctx, term.SignalDelay, nil)
 		fmt.Println()
 	}
 	return err

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"syscall"
+	"time"
 
 	tea "charm.land/bubbletea/v2"
 	"golang.org/x/sys/unix"
@@ -14,6 +15,10 @@ import (
 
 // errEnding is returned if the terminal cannot be lent because fathom is quitting.
 var errEnding = errors.New("fathom is shutting down")
+
+// SignalDelay is how long after a command's exit fathom may receive the Ctrl-C that ended it. The terminal signals both
+// processes at once, but nothing orders their handlers, and a busy machine may run ours last.
+const SignalDelay = time.Second
 
 // Lend restores the terminal, runs a command in it, and takes it back when the command exits. Meanwhile, the model
 // keeps running, but nothing is drawn. The keys that interrupt or stop (Ctrl-C, Ctrl-\, Ctrl-Z) affect the command. If
@@ -39,7 +44,10 @@ func (s *Screen) LendTo(ctx context.Context, name string, use func(context.Conte
 	}
 
 	s.lending.Store(true) // for as long as keys cause signals
-	defer s.lending.Store(false)
+	defer func() {
+		s.lentUntil.Store(new(time.Now()))
+		s.lending.Store(false)
+	}()
 	s.give()
 	err := use(ctx)
 	if s.ctx.Err() != nil {
@@ -96,15 +104,19 @@ func (s *Screen) takeBack() error {
 // whole job. fathom then stops too, leaves the terminal as the editor has left it, and continues when the shell resumes
 // the job.
 func (s *Screen) handle(sig syscall.Signal) bool {
-	if !s.lending.Load() {
-		return false
-	}
-	switch sig {
-	case syscall.SIGINT, syscall.SIGQUIT:
-		return true
-	case syscall.SIGTSTP:
+	isLent := s.lending.Load()
+
+	switch {
+	case sig == syscall.SIGINT, sig == syscall.SIGQUIT:
+		return isLent || s.wasJustLent()
+	case sig == syscall.SIGTSTP && isLent:
 		_ = syscall.Kill(syscall.Getpid(), syscall.SIGSTOP)
 		return true
 	}
 	return false
+}
+
+func (s *Screen) wasJustLent() bool {
+	until := s.lentUntil.Load()
+	return until != nil && time.Since(*until) < SignalDelay
 }

@@ -78,6 +78,8 @@ type Screen struct {
 	lending atomic.Bool // a command has the terminal
 	stuck   bool        // the terminal did not accept the sequence that restores it; set when Run has ended
 
+	lentUntil atomic.Pointer[time.Time] // when a command last returned the terminal; nil if none had it
+
 	finish func() // see Finally; may be nil
 }
 
