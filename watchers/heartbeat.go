@@ -103,6 +103,10 @@ func (b *heartbeat) run(ctx context.Context) {
 			next.Down, next.Failure = true, cluster.Down
 			next.Silent = errors.Is(err, context.DeadlineExceeded) || isPluginRunning(err)
 			next.Why, next.Sick = b.why(ctx, err, silent)
+			if suspectsEtcd := next.Sick && next.Silent && !prev.Sick; suspectsEtcd && b.answersAgain(ctx) {
+				next, rotated = Health{LastOK: sent, RTT: prev.RTT}, time.Now()
+				break
+			}
 			if failure := failureOf(err); !next.Sick && (failure == cluster.LoginNeeded || failure == cluster.Unreachable) {
 				next.Failure = failure
 			}
@@ -139,6 +143,13 @@ func (b *heartbeat) run(ctx context.Context) {
 			rotated = started
 		}
 	}
+}
+
+// answersAgain repeats a heartbeat that timed out before a ping was answered. That sequence fits a failing etcd, but also
+// a server or a network that stalled and has recovered in between.
+func (b *heartbeat) answersAgain(ctx context.Context) bool {
+	_, err := b.ask(ctx, "/livez", b.api.hub.opt.BeatTimeout/3)
+	return err == nil
 }
 
 // refusal says why a server that answers does not serve requests, if that is so.

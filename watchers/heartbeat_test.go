@@ -3,6 +3,7 @@ package watchers
 import (
 	"net/http"
 	"strconv"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -32,6 +33,45 @@ func TestHeartbeatIgnoresTheAnswerToItsCancellation(t *testing.T) {
 
 			if health := hub.Health(); !health.Down || !health.Silent || health.Sick || !health.LastOK.IsZero() {
 				t.Errorf("want a server that has never answered, got %+v", health)
+			}
+		})
+	}
+}
+
+func TestEtcdIsOnlyBlamedIfLivezStaysLate(t *testing.T) {
+	const lastAnsweredAt = 3 * time.Second
+
+	for _, test := range []struct {
+		name        string
+		lateAnswers int32
+		wantBlame   bool
+	}{
+		{"one late answer", 1, false},
+		{"etcd hangs", 100, true},
+	} {
+		testclock.Run(t, test.name, func(t *testing.T) {
+			api := testwatch.NewAPI(t)
+			hub := hubOf(api, Options{Beat: time.Second, BeatTimeout: 1500 * time.Millisecond})
+			time.Sleep(lastAnsweredAt + 100*time.Millisecond) // on the bubble's clock
+
+			var requests atomic.Int32
+			api.Handle("/livez", func(_ http.ResponseWriter, r *http.Request) {
+				if requests.Add(1) <= test.lateAnswers {
+					<-r.Context().Done()
+				}
+			})
+
+			var wasDown, blamed bool
+			for range 30 { // the three seconds within which an outage is detected
+				time.Sleep(100 * time.Millisecond)
+
+				health := hub.Health()
+				wasDown = wasDown || health.Down
+				blamed = blamed || health.Why == errStorage.Error()
+			}
+
+			if wasDown != test.wantBlame || blamed != test.wantBlame {
+				t.Errorf("down = %v, etcd blamed = %v; want %v for both", wasDown, blamed, test.wantBlame)
 			}
 		})
 	}
