@@ -255,12 +255,17 @@ var nodeResource, podResource = kinds.ResourceOf(kinds.Nodes()), kinds.ResourceO
 // whyGone says why an action is not possible after the selected item has disappeared.
 const whyGone = "the selected pod or node no longer exists"
 
+// whyNoNodeObject is for a node that only pods name. A user who may not list nodes sees every node that way.
+func whyNoNodeObject(n *placedNode) string {
+	return fmt.Sprintf("pods are assigned to node %s, but the Node object is missing or unreadable", n.Node.Name)
+}
+
 func (p *placement) Object() (pane.Object, feed.Row, string) {
 	switch n, pod := p.pic.at(p.pos); {
 	case p.gone:
 		return pane.Object{}, nil, whyGone
 	case n != nil && n.Missing:
-		return pane.Object{}, nil, fmt.Sprintf("pods are assigned to node %s, but the Node object is missing or unreadable", n.Node.Name)
+		return pane.Object{}, nil, whyNoNodeObject(n)
 	case n != nil:
 		return kube.ObjectOf(nodeResource, n.Node), n.Node, ""
 	case pod != nil:
@@ -293,7 +298,7 @@ func (p *placement) Targets(a actions.Action) ([]actions.Target, string) {
 	case p.gone:
 		return nil, whyGone
 	case n != nil && n.Missing:
-		return nil, fmt.Sprintf("node %s not found", n.Node.Name)
+		return nil, whyNoNodeObject(n)
 	case n == nil && pod == nil:
 		return nil, "nothing is selected"
 	case a.AppliesTo(t):

@@ -9,6 +9,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 	"github.com/charmbracelet/x/exp/golden"
 
+	"fathom/actions"
 	"fathom/actions/registry"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
@@ -128,6 +129,19 @@ func TestLabelsOfUnreadNodesAreUnknown(t *testing.T) {
 		if got := ansi.Strip(testviews.Rendered(p, p.env.Theme, 120, 40)); !strings.Contains(got, c.want) {
 			t.Errorf("want %q in:\n%s", c.want, got)
 		}
+	}
+}
+
+func TestActionDoesNotCallAnUnreadNodeAbsent(t *testing.T) {
+	pic := placementFixture(1, 1, 3)
+	pic.Zones[0].Nodes[0].Missing = true
+
+	p := placementPane(t, false, pic, "")
+	p.snap.States[watchers.Key{GVR: kinds.Nodes()}] = feed.State{Phase: feed.Denied, Verb: "list"}
+
+	const want = "pods are assigned to node worker-01, but the Node object is missing or unreadable"
+	if targets, why := p.Targets(actions.Action{Resources: []string{"nodes"}}); len(targets) > 0 || why != want {
+		t.Errorf("targets %v, refused with %q; want none, and %q", targets, why, want)
 	}
 }
 
