@@ -184,7 +184,7 @@ func (m *Model) drawPreview(a draw.Area, r draw.Rect, from *pane.Source, v *prev
 	if v.pane == nil {
 		in := a.Box([]draw.Span{{Text: safe.Lit(" preview "), Style: theme.Dim}}, nil, false, m.o.Theme)
 		if v.of == (pane.Ref{}) {
-			in.Text(1, 0, theme.Dim, safe.Lit("Nothing is selected."))
+			in.Text(1, 0, theme.Dim, safe.Lit("Nothing to preview."))
 		}
 		return
 	}

@@ -237,7 +237,7 @@ func TestEmptyListHasNoPreview(t *testing.T) {
 	if n := width(); n != full {
 		t.Errorf("the list was %d bytes wide, and is %d while rows are read", full, n)
 	}
-	s.mustShow(t, "Nothing is selected.")
+	s.mustShow(t, "Nothing to preview.")
 	w.list.empty = true
 	if n := width(); n <= full {
 		t.Errorf("an empty list is %d bytes wide, one with rows %d", n, full)
