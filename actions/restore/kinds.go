@@ -35,7 +35,7 @@ func (p *plan) applyKindRules(ctx context.Context, it *item) {
 		p.prepareCreation(ctx, it)
 	}
 
-	if reason := cmp.Or(whyOneShot(it.savedObject), whyUnwanted(it.savedObject)); reason != "" && it.included() {
+	if reason := cmp.Or(it.whyOneShot(), whyUnwanted(it.savedObject)); reason != "" && it.included() {
 		it.deselect(reason)
 	}
 }

@@ -2,6 +2,7 @@ package restore
 
 import (
 	"cmp"
+	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -9,6 +10,7 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/actions"
+	"fathom/internal/oneshot"
 )
 
 // The resources that have rules of their own, named in full.
@@ -76,6 +78,10 @@ func (o *savedObject) resource() string {
 func (o *savedObject) isCustom() bool {
 	group := o.target.Group
 	return !scheme.Scheme.IsGroupRegistered(group) && group != "apiextensions.k8s.io" && group != "apiregistration.k8s.io"
+}
+
+func (o *savedObject) whyOneShot() string {
+	return oneshot.Why(schema.GroupResource{Group: o.target.Group, Resource: o.target.Resource}, o.saved)
 }
 
 func (o *savedObject) controller() *metav1.OwnerReference {
@@ -148,4 +154,8 @@ func findCondition(o *unstructured.Unstructured, types ...string) condition {
 	}
 
 	return found
+}
+
+func hasTrueCondition(o *unstructured.Unstructured, types ...string) bool {
+	return slices.ContainsFunc(types, func(kind string) bool { return findCondition(o, kind).Status == "True" })
 }

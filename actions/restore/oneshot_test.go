@@ -37,7 +37,7 @@ func TestOneShotKinds(t *testing.T) {
 			r, err := Gather(t.Context(), "", Pick{Resource: resourceOf(o), Object: o})
 			testactions.Must(t, err)
 
-			if reason := whyOneShot(r.objects[0]); (reason != "") != want {
+			if reason := r.objects[0].whyOneShot(); (reason != "") != want {
 				t.Errorf("%s: got the reason %q, want %s", o.GroupVersionKind(), reason, sort)
 			}
 		}

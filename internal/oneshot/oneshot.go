@@ -1,47 +1,50 @@
-package restore
+// Package oneshot recognises objects that stand for a piece of work, which creating them again would repeat.
+package oneshot
 
 import (
 	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/kubernetes/scheme"
 )
 
-// whyOneShot says why creating an object would repeat work, or returns "". Its status is not restored, so its
+// Why says why creating an object would repeat work, or returns "". Its status is not restored, so its
 // controller would take it for a new request.
-func whyOneShot(o *savedObject) string {
+func Why(resource schema.GroupResource, o *unstructured.Unstructured) string {
 	const finished = "already finished; would run again if restored"
 
-	switch o.resource() {
-	case pods:
-		if phase := stringAt(o.saved, "status", "phase"); phase == "Succeeded" || phase == "Failed" {
+	switch resource.String() {
+	case "pods":
+		if phase := stringAt(o, "status", "phase"); phase == "Succeeded" || phase == "Failed" {
 			return finished
 		}
-	case jobs:
-		if hasTrueCondition(o.saved, "Complete", "Failed", "SuccessCriteriaMet", "FailureTarget") {
+	case "jobs.batch":
+		if hasTrueCondition(o, "Complete", "Failed", "SuccessCriteriaMet", "FailureTarget") {
 			return finished
 		}
 	case "volumesnapshots.snapshot.storage.k8s.io":
-		if hasField(o.saved, "spec", "source", "persistentVolumeClaimName") {
+		if hasField(o, "spec", "source", "persistentVolumeClaimName") {
 			return "would take a new snapshot under the old name"
 		}
 		return ""
 	case "replicationdestinations.volsync.backube":
-		if hasField(o.saved, "spec", "trigger", "manual") {
+		if hasField(o, "spec", "trigger", "manual") {
 			return "spec.trigger.manual would run again and overwrite the volume"
 		}
 	case "flinksessionjobs.flink.apache.org": // a stream
 		return ""
 	}
 
-	kind := strings.ToLower(o.target.Kind)
+	kind := strings.ToLower(o.GetKind())
 
 	switch {
-	case !o.isCustom() || isRecurring(kind, o.saved):
+	case !isCustom(resource.Group) || isRecurring(kind, o):
 		return ""
 	case namesAnOperation(kind):
 		return "one-shot operation; its operator would run it again"
-	case hasCompleted(o.saved) && !keepsRunning(kind, o.saved):
+	case hasCompleted(o) && !keepsRunning(kind, o):
 		return finished
 	default:
 		return ""
@@ -98,7 +101,8 @@ func hasCompleted(o *unstructured.Unstructured) bool {
 
 	for _, word := range endWords {
 		inPhase := strings.EqualFold(stringAt(o, "status", "phase"), word) || strings.EqualFold(stringAt(o, "status", "state"), word)
-		if inPhase || boolAt(o, "status", word) {
+		asFlag, _, _ := unstructured.NestedBool(o.Object, "status", word)
+		if inPhase || asFlag {
 			return true
 		}
 	}
@@ -114,6 +118,31 @@ func keepsRunning(kind string, o *unstructured.Unstructured) bool {
 		hasTrueCondition(o, "Available")
 }
 
+func isCustom(group string) bool {
+	return !scheme.Scheme.IsGroupRegistered(group) && group != "apiextensions.k8s.io" && group != "apiregistration.k8s.io"
+}
+
 func hasTrueCondition(o *unstructured.Unstructured, types ...string) bool {
-	return slices.ContainsFunc(types, func(kind string) bool { return findCondition(o, kind).Status == "True" })
+	conditions, _, _ := unstructured.NestedSlice(o.Object, "status", "conditions")
+
+	for _, entry := range conditions {
+		fields, _ := entry.(map[string]any)
+		condition := &unstructured.Unstructured{Object: fields}
+
+		if stringAt(condition, "status") == "True" && slices.Contains(types, stringAt(condition, "type")) {
+			return true
+		}
+	}
+
+	return false
+}
+
+func stringAt(o *unstructured.Unstructured, path ...string) string {
+	value, _, _ := unstructured.NestedString(o.Object, path...)
+	return value
+}
+
+func hasField(o *unstructured.Unstructured, path ...string) bool {
+	value, _, _ := unstructured.NestedFieldNoCopy(o.Object, path...)
+	return value != nil && value != ""
 }
