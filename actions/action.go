@@ -247,6 +247,8 @@ type Action struct {
 	Subresource string
 	// Back is the ID of the action that takes back the first step. The dialog offers it if the action did not get to its end. It may be empty.
 	Back string
+	// Undoable means that the action writes undo records.
+	Undoable bool
 	// Undoes is the change that this takes back; it is empty for others.
 	Undoes Undone
 	// Exclusive actions do not run at the same time in one fathom (etcd maintenance).

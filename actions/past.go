@@ -66,6 +66,31 @@ func (r *Runner) Past(ctx context.Context, most int) ([]Past, error) {
 	return all[:min(len(all), most)], err
 }
 
+// PastOrUndoable is [Runner.Past], followed by all older changes that can still be undone. more reports whether any
+// change is left out.
+func (r *Runner) PastOrUndoable(ctx context.Context, most int) (changes []Past, more bool, err error) {
+	oldest := time.Now()
+	if records := r.journal.UndoRecords(); len(records) > 0 {
+		oldest = records[0].Written
+	}
+
+	read := 0
+	all, err := r.pastUntil(ctx, func(e *journal.Event) bool {
+		if e.Annotations[annotationRun] == "" {
+			read++
+		}
+		return read > most && e.StageTimestamp.Before(oldest) // a change ends after its record is written
+	})
+
+	for i, p := range all {
+		if i < most || p.Undoable {
+			changes = append(changes, p)
+		}
+	}
+
+	return changes, len(changes) < len(all), err
+}
+
 // Since returns the change with an audit ID and those after it, the latest first, or none if the journal does not have it.
 func (r *Runner) Since(ctx context.Context, auditID string) ([]Past, error) {
 	all, err := r.pastUntil(ctx, func(e *journal.Event) bool { return e.AuditID == auditID })
@@ -188,7 +213,7 @@ func (r *Runner) Undo(p Past) (*Undo, error) {
 	case p.Status == UnderWay:
 		return nil, Refuse("%s is still running: stop it first (press ! to show it)", p.Action)
 	case !p.Undoable:
-		return nil, Refuse("%s cannot be undone: no undo record was saved", p.Action)
+		return nil, Refuse("%s cannot be undone: it has no undo record", p.Action)
 	}
 	here := r.cluster.Recognition()
 	switch same := p.Cluster == cmp.Or(here.Names.Context, here.Names.Cluster); {
@@ -267,8 +292,10 @@ type Undo struct {
 	Created bool `json:"created,omitempty"`
 	// Deleted is the object that was deleted, without what the API server generates.
 	Deleted map[string]any `json:"deleted,omitempty"`
-	AuditID string         `json:"-"` // of the change
-	Unended string         `json:"-"` // the title of the action, if it is not recorded that it has ended
+	// OneShot means that creating it repeats work. Its status, which shows that, is not kept.
+	OneShot bool   `json:"oneShot,omitempty"`
+	AuditID string `json:"-"` // of the change
+	Unended string `json:"-"` // the title of the action, if it is not recorded that it has ended
 	// Lost are the fields whose values are not kept because they are secret.
 	Lost []string `json:"lost,omitempty"`
 }

@@ -70,6 +70,8 @@ type Confirmation struct {
 	announced map[string]announcement
 	track     tracker
 	canKeep   func() error // tries once to write an undo record
+	drop      UndoDrop     // the recent undo records that the question gave up
+	dropped   sync.Once
 }
 
 // Action returns the confirmed action.
@@ -212,8 +214,9 @@ type Preview struct {
 	Effect Effect
 	// MustName is the reason for which the user's configuration asks for the name, if only the steps of the action showed that.
 	MustName string
-	// Destroys means that data is lost, as Lines say, so that the name has to be typed.
+	// Destroys means that data is lost, so that the name has to be typed. Lost are the first of Lines, which say what.
 	Destroys bool
+	Lost     []string
 	Edits    []edits.Edit // those of Effect that fathom will send
 	Versions []Versions   // see [Loss]
 

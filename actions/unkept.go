@@ -71,7 +71,11 @@ func (r *Runner) performUndoably(ctx context.Context, c *Confirmation, a Action,
 		return r.perform(ctx, a, req)
 	}
 
-	req.keeper = &keeper{write: func(u *Undo) error { return r.keep(req, a, u) }, probe: c.canKeep}
+	makeRoom := func() { c.dropped.Do(func() { r.dropExcess(c.drop) }) }
+	req.keeper = &keeper{
+		write: func(u *Undo) error { makeRoom(); return r.keep(req, a, u) },
+		probe: func() error { makeRoom(); return c.canKeep() },
+	}
 
 	o = r.perform(ctx, a, req)
 	if req.keeper.late != nil && o.Status == Done {

@@ -55,8 +55,12 @@ func TestNothingIsSentWithoutItsUndoRecord(t *testing.T) {
 			}
 
 			// The fake gives a created object no UID, without which there is no record.
-			if rig, _, _ := run(a, false); len(rig.Journal.Keeps()) == 0 && a.Verb != "create" {
+			rig, _, _ := run(a, false)
+			if len(rig.Journal.Keeps()) == 0 && a.Verb != "create" {
 				continue
+			}
+			if !a.Undoable {
+				t.Errorf("%s writes undo records, but would not announce those that it drops", a.ID)
 			}
 			undoable++
 

@@ -111,7 +111,7 @@ func (p *Apply) Effect(i int) actions.Effect {
 func (p *Apply) Action() actions.Action {
 	return actions.Action{
 		ID: "objects.apply", Title: "Apply", Verb: "apply", Resources: []string{"files"}, Risk: actions.Reversible, PreviewTimeout: time.Duration(len(p.all)) * time.Second,
-		Loses: loss.OfWrites(p.listWrites),
+		Loses: loss.OfWrites(p.listWrites), Undoable: true,
 		Permission: func(actions.Target) (out []actions.Permission) {
 			for _, o := range p.all {
 				may := actions.Permission{Verb: "patch", Group: o.Target.Group, Resource: o.Target.Resource, Namespace: o.Target.Namespace}

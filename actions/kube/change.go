@@ -52,6 +52,7 @@ func With(a actions.Action, change Change) actions.Action {
 		return p.Lines, err
 	}
 	a.Verb, a.Loses = "patch", loss.OfWrites(ch.listWrites)
+	a.Undoable = !change.Final
 	a.Try, a.Decide, a.Do, a.Verify = ch.preview, ch.decide, ch.change, ch.changed
 	return a
 }

@@ -23,7 +23,7 @@ func CreateObject() actions.Action { return creation("objects.create", "Create",
 func creation(id, title, resource string) actions.Action {
 	return actions.Action{
 		ID: id, Title: title, Verb: "create", Resources: []string{resource}, Risk: actions.Reversible,
-		Loses: loss.OfWrites(listCreation),
+		Loses: loss.OfWrites(listCreation), Undoable: true,
 		Permission: func(t actions.Target) []actions.Permission {
 			return []actions.Permission{{Verb: "create", Group: t.Group, Resource: t.Resource, Namespace: t.Namespace}}
 		},

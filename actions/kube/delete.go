@@ -104,6 +104,7 @@ func parseDeletion(t actions.Target, s string) (map[string]any, error) {
 // deletion completes an action that deletes objects. always is the way to do it, unless the user chooses one.
 func deletion(a actions.Action, always string) actions.Action {
 	a.Verb, a.Risk = "delete", actions.Reversible
+	a.Undoable = true
 	a.Permission = func(t actions.Target) []actions.Permission { return withReading("delete", t, "") }
 	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
 		options, err := parseDeletion(t, cmp.Or(input, always))

@@ -41,7 +41,7 @@ func drain(pace time.Duration) actions.Action {
 				{Verb: "patch", Resource: "nodes", Name: t.Name}, {Verb: "list", Resource: "pods"}, {Verb: "create", Resource: "pods", Subresource: "eviction"},
 			}
 		},
-		Preview: previewDrain, Table: true, Loses: loss.OfWrites(listDrain), PreviewTimeout: 2 * foreseeFor,
+		Preview: previewDrain, Table: true, Loses: loss.OfWrites(listDrain), Undoable: true, PreviewTimeout: 2 * foreseeFor,
 		Steps: func(ctx context.Context, c *cluster.Cluster, r actions.Request) ([]actions.Step, error) {
 			f, err := planDrain(ctx, c, r.Target, r.Override)
 			if err != nil {

@@ -51,6 +51,7 @@ func (r *Restore) Action() actions.Action {
 		PreviewTimeout: 20*time.Second + time.Duration(len(r.objects))*time.Second/4,
 		AmountsTo:      func(string) *actions.Action { return new(kube.NewApply(nil).Action()) },
 		Loses:          loss.OfWrites(r.listWrites),
+		Undoable:       true,
 		Permission:     r.listPermissions,
 		Preview:        r.preview,
 		Steps: func(context.Context, *cluster.Cluster, actions.Request) ([]actions.Step, error) {

@@ -85,7 +85,7 @@ func TestStateOf4f01866(t *testing.T) {
 	if err != nil || len(all) != 1 || all[0].Message != "Deployment stored/older is scaled from 0 to 1" {
 		t.Fatalf("%+v, %v", all, err)
 	}
-	if _, err := s.runner().Undo(all[0]); !strings.Contains(fmt.Sprint(err), "cannot be undone: no undo record was saved") {
+	if _, err := s.runner().Undo(all[0]); !strings.Contains(fmt.Sprint(err), "cannot be undone: it has no undo record") {
 		t.Errorf("undo: %v", err)
 	}
 	_, err = s.journal().Append(t.Context(), journal.Event{Stage: journal.ResponseComplete})

@@ -34,7 +34,7 @@ func journalView() views.View {
 	}
 }
 
-// mostPast is the number of changes that the journal's view shows.
+// mostPast is the number of changes that the journal's view shows, besides older ones that can be undone.
 const mostPast = 2000
 
 // past lists the changes that were made with fathom.
@@ -74,12 +74,12 @@ func newJournal(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			list.Word("MESSAGE", "message", func(p P) string { return p.Message }).WithPriority(4).Flex().Long(),
 		},
 		Read: func(ctx context.Context) ([]feed.Row, any, error) {
-			all, err := env.Runner.Past(ctx, mostPast+1)
-			rows := make([]feed.Row, min(len(all), mostPast))
+			all, more, err := env.Runner.PastOrUndoable(ctx, mostPast)
+			rows := make([]feed.Row, len(all))
 			for i := range rows {
 				rows[i] = &pastRow{all[i]}
 			}
-			return rows, len(all) > mostPast, err
+			return rows, more, err
 		},
 		None: "no changes made with fathom yet",
 		Enter: func(r feed.Row) tea.Cmd {
@@ -105,7 +105,7 @@ func statusStyle(status string) theme.Style {
 func (p *past) State() feed.State {
 	st := p.Pane.State()
 	if older, _ := p.Beside.(bool); older && st.Phase == feed.Live {
-		st.Partial, st.Why = true, "showing the latest "+figure.Count(mostPast)+" changes; older ones are in journal.jsonl"
+		st.Partial, st.Why = true, "showing the latest "+figure.Count(mostPast)+" changes and all that can be undone; the others are in journal.jsonl"
 	}
 	return st
 }
