@@ -7,13 +7,16 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/actions"
 	"fathom/cluster"
 	"fathom/internal/diff/edits"
 	"fathom/internal/manifests"
+	"fathom/internal/oneshot"
 )
 
 // undoOf returns how to take back edits that turn before into after.
@@ -37,6 +40,7 @@ const lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
 
 // undoOfDelete returns how to create an object again.
 func undoOfDelete(t actions.Target, o *unstructured.Unstructured) *actions.Undo {
+	oneShot := isOneShot(t, o)
 	o = o.DeepCopy()
 	volume := volumeOf(o.Object)
 	claim, reserved, _ := unstructured.NestedFieldCopy(o.Object, "spec", "claimRef")
@@ -47,7 +51,7 @@ func undoOfDelete(t actions.Target, o *unstructured.Unstructured) *actions.Undo 
 	if volume != "" {
 		_ = unstructured.SetNestedField(o.Object, volume, "spec", "volumeName") // spec is a map
 	}
-	u := &actions.Undo{Target: t, Deleted: masked(o.Object)}
+	u := &actions.Undo{Target: t, Deleted: masked(o.Object), OneShot: oneShot}
 	for _, e := range edits.Between(o.Object, u.Deleted) {
 		if slices.Contains(e.Path, lastApplied) { // only a copy, which kubectl makes anew
 			unstructured.RemoveNestedField(u.Deleted, "metadata", "annotations", lastApplied)
@@ -73,11 +77,39 @@ func KeepChanged(r actions.Request, before, after *unstructured.Unstructured) er
 	return r.Keep(undoOf(r.Target, "", before, after, edits.Between(before.Object, after.Object)))
 }
 
+func isOneShot(t actions.Target, o *unstructured.Unstructured) bool {
+	return oneshot.Why(schema.GroupResource{Group: t.Group, Resource: t.Resource}, o) != ""
+}
+
+// recreation returns the action that creates a deleted object again. It says if that repeats work.
+func recreation(u *actions.Undo) actions.Action {
+	a := creation("undo.create", "Undo", actions.AnyObject)
+
+	// Records of older releases do not say whether a pod or Job had finished.
+	deleted := &unstructured.Unstructured{Object: u.Deleted}
+	policy, _, _ := unstructured.NestedString(u.Deleted, "spec", "restartPolicy")
+	exits := policy == string(corev1.RestartPolicyNever) || policy == string(corev1.RestartPolicyOnFailure)
+	completes := exits || deleted.GetKind() == "Job"
+	if !u.OneShot && !completes && !isOneShot(u.Target, deleted) {
+		return a
+	}
+
+	preview := a.Preview
+	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
+		lines, err := preview(ctx, c, t, input)
+		if err != nil {
+			return nil, err
+		}
+
+		return slices.Insert(lines, 1, "The "+t.Kind+" will run again from the start, even if it had completed."), nil
+	}
+
+	return a
+}
+
 // returning says what is different once an object has been created again.
 func returning(o *unstructured.Unstructured) (lines []string) {
 	switch o.GetKind() {
-	case "Job":
-		lines = append(lines, "The Job will run again from the start, even if it had completed.")
 	case "Namespace":
 		lines = append(lines, "The namespace will be re-created empty: its contents will not be restored.")
 	case "Service":

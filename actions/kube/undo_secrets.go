@@ -98,7 +98,7 @@ func undoing(u *actions.Undo, secrets map[string]string) (actions.Action, action
 		if volume := volumeOf(u.Deleted); volume != "" {
 			return createClaim(volume), u.Target, string(manifest), err
 		}
-		return creation("undo.create", "Undo", actions.AnyObject), u.Target, string(manifest), err
+		return recreation(u), u.Target, string(manifest), err
 	}
 	var plain, secret []edits.Edit
 	var stays []string
