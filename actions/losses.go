@@ -144,7 +144,7 @@ func DescribeUnread(err error) string {
 	return "Could not check for data loss: " + strings.TrimSuffix(cluster.Explain(err), ".") + "."
 }
 
-// addLosses adds what data an action destroys to its preview, near the top, where it is read without scrolling. It says
+// addLosses adds what data an action destroys to its preview, at the top, where it is read without scrolling. It says
 // why the configuration does not allow that, or returns "".
 func (r *Runner) addLosses(ctx context.Context, a Action, t Target, input string, p *Preview) (forbidden string) {
 	loss := a.Loses(ctx, r.cluster, LossQuery{Input: input, Targets: []Target{t}})[0]
@@ -155,7 +155,8 @@ func (r *Runner) addLosses(ctx context.Context, a Action, t Target, input string
 	if t.Several() { // the first line is about one of several objects
 		at = 0
 	}
-	p.Lines, p.Destroys = slices.Insert(p.Lines, at, slices.Concat(loss.Lines, loss.Warnings)...), len(loss.Lines) > 0
+	p.Lines = slices.Concat(loss.Lines, p.Lines[:at], loss.Warnings, p.Lines[at:])
+	p.Lost, p.Destroys = loss.Lines, len(loss.Lines) > 0
 	p.Versions = loss.Versions
 	p.announced = announcement{losses: p.Destroys, objects: loss.AtRisk, claims: loss.Claims}
 	forbidden, p.MustName = r.restrictedClaims(loss.Claims)

@@ -32,6 +32,7 @@ func (d *dialog) head(width int) []line {
 	for _, t := range d.c.Identity {
 		ls = append(ls, wrap(t.String(), width, theme.Dim)...)
 	}
+	ls = append(ls, d.losses(width)...)
 	const most = 6
 	for i, t := range d.c.Targets {
 		if i == most && len(d.c.Targets) > most+1 {
@@ -41,6 +42,23 @@ func (d *dialog) head(width int) []line {
 		ls = append(ls, whole(t.String(), width, theme.Strong)...)
 	}
 	return append(ls, line{})
+}
+
+// losses returns what is destroyed, and a refusal that the user may override, which is about a loss too.
+func (d *dialog) losses(width int) []line {
+	if d.stage != ready || d.prepared.IsRefused() {
+		return nil
+	}
+
+	var ls []line
+	for _, lost := range d.prepared.Lost {
+		ls = append(ls, wrap(lost, width, theme.Default)...)
+	}
+	if d.prepared.Denied != "" {
+		ls = append(ls, wrap(d.prepared.Denied, width, theme.Bad)...)
+	}
+
+	return ls
 }
 
 // text returns the rows that can be scrolled, and the rows below them that are always visible.
@@ -60,7 +78,7 @@ func (d *dialog) text(m *Model, width int) (body, foot []line) {
 	case ready:
 		if d.showsForecastDetails() {
 			body = append(body, d.forecastDetails(width)...)
-		} else if d.prepared.Denied == "" || d.prepared.Override != "" {
+		} else if !d.prepared.IsRefused() {
 			if d.c.Action.Table {
 				body = append(body, tabular(d.prepared.Preview, width)...)
 			} else {
@@ -74,11 +92,13 @@ func (d *dialog) text(m *Model, width int) (body, foot []line) {
 			}
 			body = append(body, d.detail.layOut(d.prepared.Detail, width)...)
 		}
-		if d.prepared.Denied != "" {
+		if d.prepared.IsRefused() {
 			body = append(body, wrap(d.prepared.Denied, width, theme.Bad)...)
+		}
+		if d.prepared.Denied != "" {
 			body = append(body, d.keeps(width)...)
 		}
-		if d.prepared.Denied != "" && d.prepared.Override == "" {
+		if d.prepared.IsRefused() {
 			body = d.list.appendTo(body, width)
 		}
 		if d.list.changed() {

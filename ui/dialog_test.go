@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -449,6 +450,17 @@ func TestDialogIgnoresKeysTypedBeforeItCouldBeRead(t *testing.T) {
 		t.Errorf("ran %q, want %s", s.w.ran, want)
 	}
 	s.mustShow(t, "deleted shop/web-0")
+}
+
+func TestLossIsOnScreenWithThePrompt(t *testing.T) {
+	s := newScreen(t, 80, 24, theme.Options{})
+	s.w.lost = []string{"PVC ledger will be permanently deleted."}
+	s.w.preview = slices.Repeat([]string{"Another pod will be deleted."}, 40)
+	s.w.denied, s.w.override = "Pod tool will not be re-created.", "lose 1 pod"
+
+	s.press("ctrl+d")
+	s.wait(time.Second)
+	s.mustShow(t, "PVC ledger", "Pod tool will not be re-created", "lose 1 pod")
 }
 
 func TestDialogDenied(t *testing.T) {

@@ -138,6 +138,7 @@ type fakeWorld struct {
 	outcome  actions.Outcome
 	denied   string
 	override string
+	lost     []string
 	preview  []string // in the place of the usual one
 	identity []safe.Text
 	progress *actions.Progress
@@ -225,7 +226,7 @@ func (w *fakeWorld) Identity() pane.Identity {
 func (w *fakeWorld) Confirm(a pane.ActMsg) pane.Question {
 	return pane.Question{ActMsg: a, Identity: []safe.Text{safe.Lit("cluster prod, context prod-eu, as alice")}, Name: a.Targets[0].Name,
 		Prepare: func(string) pane.Prepared {
-			p := pane.Prepared{Identity: w.identity, Preview: w.preview, Denied: w.denied, Override: w.override, Detail: w.detail}
+			p := pane.Prepared{Identity: w.identity, Lost: w.lost, Preview: w.preview, Denied: w.denied, Override: w.override, Detail: w.detail}
 			if p.Preview == nil {
 				p.Preview = []string{"The pod is deleted. Its owner makes another one."}
 			}

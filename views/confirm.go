@@ -26,12 +26,18 @@ func (c *Catalog) Confirm(a pane.ActMsg) pane.Question {
 	a.Action.Risk = c.env.Runner.Risk(a.Action, a.Targets...)
 	var shown atomic.Pointer[cluster.Recognition] // the cluster that the question named
 	var told atomic.Pointer[[]previewed]          // what it said about the first targets
+	var drop atomic.Pointer[actions.UndoDrop]     // the undo records that it gave up
 	var running atomic.Pointer[actions.Confirmation]
 	var stopped, byName atomic.Bool
 	q := pane.Question{
 		ActMsg: a, Identity: c.where(a, c.env.Cluster.Recognition()), Name: nameToType(a.Targets[0]),
 		Prepare: func(input string) pane.Prepared {
 			p, previews, which := c.prepare(a, input)
+			if !p.IsRefused() {
+				dropped := c.env.Runner.UndoDrop(a.Action)
+				p.Lost = append(dropped.Lines(), p.Lost...)
+				drop.Store(&dropped)
+			}
 			told.Store(&previews)
 			shown.Store(which)
 			byName.Store(p.ByName)
@@ -52,6 +58,9 @@ func (c *Catalog) Confirm(a pane.ActMsg) pane.Question {
 				for _, p := range *all {
 					conf.Previewed(p.target, p.Preview)
 				}
+			}
+			if dropped := drop.Load(); dropped != nil {
+				conf.AnnouncedDrop(*dropped)
 			}
 			running.Store(conf)
 			if stopped.Load() { // before there was anything to stop
@@ -180,7 +189,7 @@ func (c *Catalog) prepare(a pane.ActMsg, input string) (pane.Prepared, []preview
 		p.Preview = append([]string{why}, p.Preview...)
 	}
 	if why := a.Action.UndoWarning(); why != "" {
-		p.Preview = append([]string{why}, p.Preview...)
+		p.Lost = append([]string{why}, p.Lost...)
 	}
 	if r := actions.Elsewhere(a.Action, which); r != nil && (p.Denied == "" || p.Override != "") {
 		if p.Denied != "" {
@@ -233,10 +242,11 @@ func (c *Catalog) preview(ctx context.Context, a pane.ActMsg, input string) (p p
 			continue
 		}
 		about, err := c.env.Runner.Preview(ctx, a.Action, t, input)
+		about.Lines = about.Lines[len(about.Lost):]
 		var refused *actions.Refusal
 		switch {
 		case errors.As(err, &refused) && len(a.Targets) == 1:
-			p := pane.Prepared{Preview: about.Lines, Denied: refused.Error(), Override: refused.Override, ByName: about.MustName != ""}
+			p := pane.Prepared{Lost: about.Lost, Preview: about.Lines, Denied: refused.Error(), Override: refused.Override, ByName: about.MustName != ""}
 			if a.Detail != nil && refused.Override != "" {
 				p.Detail = a.Detail(ctx, input)
 			}
@@ -250,6 +260,10 @@ func (c *Catalog) preview(ctx context.Context, a pane.ActMsg, input string) (p p
 		shown++
 		versions = append(versions, about.Versions...)
 		p.ByName = p.ByName || about.Destroys
+		if len(a.Targets) > 1 {
+			about.Lost = actions.Headed(t, slices.Clone(about.Lost))
+		}
+		p.Lost = append(p.Lost, about.Lost...)
 		mustName = cmp.Or(mustName, about.MustName)
 		said = append(said, previewed{t, about})
 	}
@@ -257,7 +271,8 @@ func (c *Catalog) preview(ctx context.Context, a pane.ActMsg, input string) (p p
 	p.Preview = together(said)
 	if len(others) > 0 {
 		lost := c.env.Runner.Losses(ctx, a.Action, input, others...)
-		p.Preview = slices.Concat(p.Preview, []string{"Also applies to " + figure.Plural(len(others), "other object") + "."}, lost.Lines, lost.Warnings)
+		p.Preview = slices.Concat(p.Preview, []string{"Also applies to " + figure.Plural(len(others), "other object") + "."}, lost.Warnings)
+		p.Lost = append(p.Lost, lost.Lines...)
 		p.ByName = p.ByName || len(lost.Lines) > 0
 		versions = append(versions, lost.Versions...)
 	}

@@ -77,6 +77,7 @@ func Yes(typed string) bool {
 // Prepared is what was found out before the user is asked.
 type Prepared struct {
 	Identity []safe.Text    // the cluster's identity, read again; nil if the Question's is still right
+	Lost     []string       // what is destroyed, which is shown before anything else; untrusted text
 	Preview  []string       // untrusted text, one sentence each
 	Detail   [][]draw.Span  // lines to show unchanged below the sentences, such as a diff
 	Items    []actions.Item // of the Checklist
@@ -88,3 +89,6 @@ type Prepared struct {
 	// Forecast says what the change will break. It is nil for an action that writes no objects.
 	Forecast *Forecaster
 }
+
+// IsRefused reports whether no answer can confirm the action.
+func (p Prepared) IsRefused() bool { return p.Denied != "" && p.Override == "" }

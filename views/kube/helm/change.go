@@ -158,7 +158,7 @@ func (c *helmChange) ask() tea.Msg {
 	program := views.Program{Env: []string{"HELM_DRIVER=" + strings.ToLower(r.in.Kind)}, Context: env.Cluster.Identity().Context, Background: true}
 	program.Argv = slices.Concat([]string{"helm", c.command}, c.flags, []string{"--kube-context", program.Context, "--namespace", r.Namespace, "--", r.release}, c.args)
 	c.deleted = append(c.deleted, c.loss.Claims()...)
-	says := slices.Concat(c.says[:1], c.loss.Lines, c.loss.Warnings(), c.says[1:], []string{"If you quit before helm finishes, the change is left partially applied and blocks helm upgrade."})
+	says := slices.Concat(c.loss.Lines, c.says[:1], c.loss.Warnings(), c.says[1:], []string{"If you quit before helm finishes, the change is left partially applied and blocks helm upgrade."})
 	var a actions.Action
 	remove, _ := registry.Lookup("objects.delete")
 	forbidden := func() string {
