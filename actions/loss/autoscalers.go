@@ -16,8 +16,11 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster/typed"
+	"fathom/internal/figure"
 	"fathom/internal/ownership"
 )
+
+const pausedReplicas = "autoscaling.keda.sh/paused-replicas"
 
 // checkAutoscaler is for a HorizontalPodAutoscaler, and for KEDA's ScaledObject.
 func (s *Survey) checkAutoscaler(ctx context.Context, c Change) (Result, error) {
@@ -50,6 +53,47 @@ func (s *Survey) checkAutoscaler(ctx context.Context, c Change) (Result, error) 
 	return s.checkLowerBound(ctx, "The autoscaler", target, set, least)
 }
 
+// checkMaxReplicas finds the pods above an HPA's new maximum, which it removes without looking at any metric.
+func (s *Survey) checkMaxReplicas(ctx context.Context, c Change) (Result, error) {
+	most := numberAt(c.After, 0, "spec", "maxReplicas")
+	sameTarget := c.Before != nil && !c.changes(field{"spec", "scaleTargetRef"})
+	if sameTarget && most >= numberAt(c.Before, 0, "spec", "maxReplicas") {
+		return Result{}, nil
+	}
+
+	ref := func(name string) string { return stringAt(c.After, "spec", "scaleTargetRef", name) }
+	scaled := builtIn(schema.FromAPIVersionAndKind(ref("apiVersion"), "").Group, ref("kind"))
+	if !slices.Contains([]kind{deploymentKind, statefulSetKind, replicaSetKind, replicationKind}, scaled) {
+		return Result{}, nil
+	}
+
+	target := scaled.target(c.Target.Namespace, ref("name"))
+	live, err := actions.GetObject(ctx, s.Cluster, target, "")
+	if err != nil {
+		return uncheckedUnlessAbsent("whether the autoscaler will remove pods", err), nil
+	}
+
+	have := numberAt(live, 1, "spec", "replicas")
+	if have <= most {
+		return Result{}, nil
+	}
+
+	scaling := Change{Target: target, Before: live, After: live.DeepCopy()}
+	_ = unstructured.SetNestedField(scaling.After.Object, int64(most), "spec", "replicas") // spec is a map
+
+	result := warning(fmt.Sprintf("The autoscaler will scale %s %s down to %d at once: %s will be deleted.",
+		scaled.Kind, target.Name, most, figure.Plural(have-most, "pod")))
+	if scaled != statefulSetKind {
+		result.ending = s.endSurplus(ctx, scaling, most)
+		return result, nil
+	}
+
+	removed, err := s.checkOrdinals(ctx, scaling)
+	result.add(removed)
+
+	return result, err
+}
+
 func (s *Survey) checkLowerBound(ctx context.Context, autoscaler string, t actions.Target, o *unstructured.Unstructured, least int) (Result, error) {
 	set, err := actions.Typed[appsv1.StatefulSet](o)
 	if err != nil {
@@ -70,7 +114,7 @@ func replicaBounds(autoscaler *unstructured.Unstructured) (least, most int) {
 		return numberAt(autoscaler, 1, "spec", "minReplicas"), numberAt(autoscaler, 0, "spec", "maxReplicas")
 	}
 
-	if paused, err := strconv.Atoi(autoscaler.GetAnnotations()["autoscaling.keda.sh/paused-replicas"]); err == nil {
+	if paused, err := strconv.Atoi(autoscaler.GetAnnotations()[pausedReplicas]); err == nil {
 		return paused, paused
 	}
 

@@ -34,6 +34,9 @@ func (s *Survey) describeCascade(ctx context.Context, c Change, surprise bool) R
 		result = s.describeStoredData(ctx, c, surprise)
 	case "nodes":
 		result = s.endPodsOn(ctx, c.Target, func(*corev1.Pod) bool { return true })
+		if pods := result.ending.pods; surprise && len(pods) > 0 {
+			result.add(warning("The node's pods will also be deleted: " + namePods(c.Target.Namespace, pods) + "."))
+		}
 	}
 
 	if pod, ok := podOf(c); ok && !IsMirror(pod) {
@@ -91,6 +94,28 @@ func (s *Survey) describeDependents(ctx context.Context, c Change, surprise bool
 	})
 
 	result.add(nameDependents("Its dependents will also be deleted, and undo cannot restore them", c.Target.Namespace, worthNaming))
+	result.add(found.unread.describe())
+
+	return result
+}
+
+// describeOwnedBy says what goes with objects that a controller deletes, apart from their own pods. owner says what they are.
+func (s *Survey) describeOwnedBy(ctx context.Context, owner string, of roots) Result {
+	if len(of.uids) == 0 {
+		return Result{}
+	}
+
+	found := s.findDependents(ctx, of)
+	result := s.endDependentPods(ctx, found)
+
+	claims := filter(found.claims(result.ending.pods), s.isUnnamed)
+	result.add(lostBecause("A "+owner+" that will be deleted owns PVCs:", s.fates(ctx, claims)))
+
+	others := filter(found.dependents, func(d *dependent) bool {
+		ownPod := d.kind == podKind && d.controlled && slices.ContainsFunc(d.owners, of.include)
+		return !ownPod
+	})
+	result.add(nameDependents("Deleted with the "+owner+" that owns them, which undo cannot restore", of.namespace, others))
 	result.add(found.unread.describe())
 
 	return result

@@ -81,53 +81,43 @@ func (r *Result) add(other Result) {
 
 // rule finds one consequence of a change. An error means that a loss cannot be ruled out.
 type rule struct {
-	check    func(*Survey, context.Context, Change) (Result, error)
-	on       operation
-	resource string // named in full; empty for all
+	check     func(*Survey, context.Context, Change) (Result, error)
+	on        operation
+	resources []string // named in full; empty for all
+	fields    []field  // an update has to change one of them; empty for any update
 }
 
-const (
-	statefulSets = "statefulsets.apps"
-	crds         = "customresourcedefinitions.apiextensions.k8s.io"
-)
+func (r rule) appliesTo(c Change) bool {
+	ofKind := len(r.resources) == 0 || slices.Contains(r.resources, groupResource(c.Target))
+	if !ofKind || r.on&c.operation() == 0 {
+		return false
+	}
+
+	return c.operation() != update || len(r.fields) == 0 || slices.ContainsFunc(r.fields, c.changes)
+}
 
 // maxNamed is how many names a line lists.
 const maxNamed = 8
 
 // rules are in the order of the confirmation. docs/reference/actions.md lists them for users.
-var rules = []rule{
-	{check: (*Survey).checkWorkloadDeletion, on: deletion},
-	{check: (*Survey).checkNodeDeletion, on: deletion, resource: "nodes"},
-	{check: (*Survey).checkCascade, on: deletion},
-	{check: (*Survey).checkOrphans, on: deletion},
-	{check: (*Survey).checkOwners, on: creation | update},
-	{check: (*Survey).checkFinalizers, on: update},
-	{check: (*Survey).checkScaleDown, on: update, resource: statefulSets},
-	{check: (*Survey).checkAdoption, on: creation, resource: statefulSets},
-	{check: (*Survey).checkRetention, on: update, resource: statefulSets},
-	{check: (*Survey).checkAutoscaler, on: creation | update},
-	{check: (*Survey).checkReclaiming, on: creation | update, resource: "persistentvolumes"},
-	{check: (*Survey).checkSnapshotPolicy, on: update, resource: "volumesnapshotcontents.snapshot.storage.k8s.io"},
-	{check: (*Survey).checkDefinition, on: update, resource: crds},
-	{check: (*Survey).checkSecretValues, on: update, resource: "secrets"},
-	{check: (*Survey).checkTokenAccount, on: update, resource: "secrets"},
-	{check: (*Survey).checkTaints, on: update, resource: "nodes"},
-	{check: (*Survey).checkTTL, on: update, resource: "jobs.batch"},
-	{check: (*Survey).checkActivePods, on: update, resource: "jobs.batch"},
-	{check: (*Survey).checkDeadline, on: update, resource: "jobs.batch"},
-	{check: (*Survey).checkNodeSelection, on: update, resource: "daemonsets.apps"},
-	{check: (*Survey).checkPodLabels, on: update, resource: "pods"},
-	{check: (*Survey).checkLoadBalancer, on: update | deletion, resource: "services"},
-	{check: (*Survey).checkHistoryLimits, on: update},
-	{check: (*Survey).checkReplicas, on: update},
-	{check: (*Survey).checkOrdinals, on: update, resource: statefulSets},
-	{check: (*Survey).checkRollout, on: update},
-	{check: (*Survey).checkMaskedValues, on: update},
-	{check: (*Survey).checkUnkept, on: deletion},
-	{check: (*Survey).checkRecreation, on: deletion},
-	{check: (*Survey).checkBudgets, on: deletion, resource: "pods"},
-	{check: (*Survey).checkManagers, on: creation | update},
-}
+var rules = slices.Concat(
+	[]rule{
+		{check: (*Survey).checkWorkloadDeletion, on: deletion},
+		{check: (*Survey).checkNodeDeletion, on: deletion, resources: []string{"nodes"}},
+		{check: (*Survey).checkCascade, on: deletion},
+		{check: (*Survey).checkOrphans, on: deletion},
+		{check: (*Survey).checkEndpoints, on: deletion, resources: []string{"services"}},
+		{check: (*Survey).checkSecretValues, on: update, resources: []string{"secrets"}},
+	},
+	triggers,
+	[]rule{
+		{check: (*Survey).checkMaskedValues, on: update},
+		{check: (*Survey).checkUnkept, on: deletion},
+		{check: (*Survey).checkRecreation, on: deletion},
+		{check: (*Survey).checkBudgets, on: deletion, resources: []string{"pods"}},
+		{check: (*Survey).checkManagers, on: creation | update},
+	},
+)
 
 // Check is the one safety check of every change. With an error, the result has what could be found out.
 func (s *Survey) Check(ctx context.Context, change Change) (Result, error) {
@@ -141,8 +131,7 @@ func (s *Survey) Check(ctx context.Context, change Change) (Result, error) {
 	var errs []error
 
 	for _, r := range rules {
-		ofKind := r.resource == "" || r.resource == groupResource(change.Target)
-		if !ofKind || r.on&change.operation() == 0 {
+		if !r.appliesTo(change) {
 			continue
 		}
 

@@ -22,6 +22,8 @@ func TestCheckOfOneObject(t *testing.T) {
 		daemon = "{apiVersion: apps/v1, kind: DaemonSet, spec: {template: {spec: {nodeSelector: {disk: ssd}}}}}"
 		config = "{apiVersion: v1, kind: ConfigMap, metadata: {name: conf, namespace: shop, "
 		held   = "metadata: {name: x, deletionTimestamp: '2026-01-01T00:00:00Z', finalizers: [hold]"
+
+		bootstrap = "{apiVersion: v1, kind: Secret, metadata: {namespace: kube-system}, type: bootstrap.kubernetes.io/token}"
 	)
 
 	survey := loss.NewSurvey(testviews.OpenAPI(t, testapi.Start(t), true))
@@ -31,13 +33,25 @@ func TestCheckOfOneObject(t *testing.T) {
 		{job, "{spec: {parallelism: 1}}", "1 active pod of"},
 		{job, "{spec: {parallelism: 2}}", ""},
 		{daemon, "{spec: {template: {spec: {nodeSelector: {disk: hdd}}}}}", "no longer selects"},
-		{daemon, "{spec: {template: {spec: {nodeSelector: null}}}}", ""},
 		{config + "labels: {addonmanager.kubernetes.io/mode: Reconcile}}}", "{}", "the addon manager"},
 		{config + "labels: {addonmanager.kubernetes.io/mode: EnsureExists}}}", "{}", ""},
 		{config + "labels: {kustomize.toolkit.fluxcd.io/name: a}}}", "{metadata: {annotations: {kustomize.toolkit.fluxcd.io/reconcile: disabled}}}", ""},
 		{config + "annotations: {argocd.argoproj.io/tracking-id: 'a:apps/Deployment:shop/conf'}}}", "{}", ""},
 		{"{apiVersion: v1, kind: Namespace, " + held + "}, spec: {finalizers: [kubernetes]}}", "{metadata: {finalizers: null}}", "once it is empty"},
 		{"{apiVersion: v1, kind: Pod, " + held + ", deletionGracePeriodSeconds: 30}}", "{metadata: {finalizers: null}}", "containers have stopped"},
+		{bootstrap, "{stringData: {expiration: soon}}", "DELETED by the token cleaner"},
+		{bootstrap, "{stringData: {expiration: '2999-01-01T00:00:00Z'}}", "at its expiration"},
+		{
+			"{apiVersion: v1, kind: Secret, type: kubernetes.io/service-account-token}",
+			"{metadata: {labels: {kubernetes.io/legacy-token-invalid-since: '2020-01-01'}}}", "legacy token cleaner",
+		},
+		{"{apiVersion: resource.k8s.io/v1, kind: DeviceTaintRule}", "{spec: {taint: {effect: NoExecute}}}", "Pods that use the selected devices"},
+		{"{apiVersion: resource.k8s.io/v1, kind: DeviceTaintRule}", "{spec: {taint: {effect: NoSchedule}}}", ""},
+		{"{apiVersion: resource.k8s.io/v1, kind: ResourceSlice}", "{spec: {devices: [{name: gpu-0, taints: [{effect: NoExecute}]}]}}", "the device gpu-0"},
+		{
+			"{apiVersion: discovery.k8s.io/v1, kind: EndpointSlice}",
+			"{metadata: {labels: {endpointslice.kubernetes.io/managed-by: endpointslice-controller.k8s.io}}}", "may overwrite or delete",
+		},
 		{
 			"{apiVersion: v1, kind: Secret, metadata: {namespace: shop}, type: kubernetes.io/service-account-token}",
 			"{metadata: {annotations: {kubernetes.io/service-account.name: gone}}}", "ServiceAccount gone does not exist",

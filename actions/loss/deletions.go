@@ -50,6 +50,15 @@ func (s *Survey) checkNodeDeletion(context.Context, Change) (Result, error) {
 	return warning("The node's pods will also be deleted. The machine keeps running, and its kubelet may register the node again."), nil
 }
 
+// checkEndpoints follows syncService in kubernetes pkg/controller/endpoint, which goes by the name and not by an owner.
+func (s *Survey) checkEndpoints(_ context.Context, c Change) (Result, error) {
+	if stringAt(c.Before, "spec", "type") == string(corev1.ServiceTypeExternalName) || selectorOf(c.Before) != "" {
+		return Result{}, nil
+	}
+
+	return warning("The Service has no selector. Endpoints with its name will also be deleted, and undo cannot restore them."), nil
+}
+
 // podOf returns the pod that a change is about, as it is before.
 func podOf(c Change) (*corev1.Pod, bool) {
 	if groupResource(c.Target) != podKind.resource {

@@ -179,6 +179,16 @@ func podNames(pods []*corev1.Pod) []string {
 	return names
 }
 
+// namePods lists some pods in a confirmation that is about the namespace from.
+func namePods(from string, pods []*corev1.Pod) string {
+	var names []string
+	for _, pod := range pods {
+		names = append(names, nameFrom(from, pod.Namespace, pod.Name))
+	}
+
+	return figure.Some(names, maxNamed)
+}
+
 // describeLocalData is one line and no reason to type the name: such volumes are meant to end with their pod.
 func describeLocalData(e ending) Result {
 	emptyDirs, ephemeral := sets.New[string](), sets.New[string]()
@@ -220,7 +230,7 @@ func describeLocalData(e ending) Result {
 
 // endPodsOn ends some of a node's pods. Static pods keep running, whatever happens to their mirror pods.
 func (s *Survey) endPodsOn(ctx context.Context, node actions.Target, ends func(*corev1.Pod) bool) Result {
-	pods, err := ReadPodsOn(ctx, s.Cluster, node)
+	pods, err := s.podsOn.Get(node.Name, func() ([]corev1.Pod, error) { return ReadPodsOn(ctx, s.Cluster, node) })
 	ended := ending{unread: err, abrupt: true}
 
 	for i := range pods {

@@ -3,49 +3,16 @@ package loss
 import (
 	"context"
 	"encoding/base64"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
-	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
-	"fathom/actions"
 )
 
 // These rules are each about one field of a built-in kind.
-
-// checkTTL says what goes when a Job's TTL is over. It counts from when the Job finished, not from when it was set.
-func (s *Survey) checkTTL(ctx context.Context, c Change) (Result, error) {
-	was, had := ttlOf(c.Before)
-	ttl, has := ttlOf(c.After)
-	if shortened := !had || ttl < was; !has || !shortened {
-		return Result{}, nil
-	}
-
-	job, err := actions.Typed[batchv1.Job](c.Before)
-	if err != nil {
-		return Result{}, err
-	}
-
-	expired := slices.ContainsFunc(job.Status.Conditions, func(condition batchv1.JobCondition) bool {
-		final := condition.Type == batchv1.JobComplete || condition.Type == batchv1.JobFailed
-		return final && condition.Status == corev1.ConditionTrue && time.Since(condition.LastTransitionTime.Time) >= ttl
-	})
-
-	line := "When the TTL expires, the Job will be deleted with its pods and logs."
-	if expired {
-		line = "This TTL has already expired, so the Job will be deleted immediately, with its pods and logs."
-	}
-
-	result := warning(line)
-	result.add(s.describeCascade(ctx, Change{Target: c.Target, Before: c.Before}, false))
-
-	return result, nil
-}
 
 func (s *Survey) checkLoadBalancer(_ context.Context, c Change) (Result, error) {
 	const balanced = string(corev1.ServiceTypeLoadBalancer)
@@ -56,27 +23,14 @@ func (s *Survey) checkLoadBalancer(_ context.Context, c Change) (Result, error) 
 	return warning("The load balancer will be deleted. A new one may get a different address."), nil
 }
 
-var historyLimits = []struct {
-	group, field string
-	fallback     int
-	what         string
-}{
-	{"apps", "revisionHistoryLimit", 10, "Old revisions"},
-	{"batch", "successfulJobsHistoryLimit", 3, "Completed Jobs and their logs"},
-	{"batch", "failedJobsHistoryLimit", 1, "Failed Jobs and their logs"},
-}
-
-func (s *Survey) checkHistoryLimits(_ context.Context, c Change) (Result, error) {
-	var lines []string
-
-	for _, limit := range historyLimits {
-		kept := numberAt(c.After, limit.fallback, "spec", limit.field)
-		if c.Target.Group == limit.group && kept < numberAt(c.Before, limit.fallback, "spec", limit.field) {
-			lines = append(lines, fmt.Sprintf("%s beyond %s (%d) will be deleted.", limit.what, limit.field, kept))
-		}
+// checkSliceManager finds an EndpointSlice that is handed to a controller, which keeps only the slices that it needs.
+func (s *Survey) checkSliceManager(_ context.Context, c Change) (Result, error) {
+	switch c.After.GetLabels()[discoveryv1.LabelManagedBy] {
+	case "endpointslice-controller.k8s.io", "endpointslicemirroring-controller.k8s.io":
+		return lost("The controller in the label " + discoveryv1.LabelManagedBy + " may overwrite or delete EndpointSlice " + c.Target.Name + "."), nil
+	default:
+		return Result{}, nil
 	}
-
-	return warning(lines...), nil
 }
 
 // checkSecretValues names the values of a Secret that are removed or replaced.
@@ -111,29 +65,4 @@ func secretValues(secret *unstructured.Unstructured) map[string]string {
 	}
 
 	return values
-}
-
-// checkTaints says what is lost with the pods that new taints end, as for a drain.
-func (s *Survey) checkTaints(ctx context.Context, c Change) (Result, error) {
-	added := AddedTaints(c.Before, c.After)
-	if !slices.ContainsFunc(added, evicts) {
-		return Result{}, nil
-	}
-	result := s.endPodsOn(ctx, c.Target, func(pod *corev1.Pod) bool {
-		_, ends, _ := Tolerance(pod, added)
-		return ends
-	})
-	if result.ending.unread != nil {
-		return Result{}, result.ending.unread
-	}
-	if why, _ := OfPods(result.ending.pods); why != "" {
-		result.Lost, result.ending.localDataNamed = []string{why}, true
-	}
-	return result, nil
-}
-
-// ttlOf returns how long a Job stays after it has finished.
-func ttlOf(job *unstructured.Unstructured) (ttl time.Duration, has bool) {
-	seconds, has, _ := unstructured.NestedInt64(job.Object, "spec", "ttlSecondsAfterFinished")
-	return time.Duration(seconds) * time.Second, has
 }

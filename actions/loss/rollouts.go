@@ -3,19 +3,15 @@ package loss
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/actions"
-	"fathom/cluster/typed"
 	"fathom/internal/figure"
 	"fathom/internal/rolling"
 )
@@ -23,9 +19,6 @@ import (
 // checkRollout finds the pods that a new template replaces, or one that was held back until now.
 func (s *Survey) checkRollout(ctx context.Context, c Change) (Result, error) {
 	own := kindOf(c.Target)
-	if !slices.Contains([]kind{deploymentKind, statefulSetKind, daemonSetKind}, own) || c.Scales {
-		return Result{}, nil
-	}
 
 	was, errWas := actions.Typed[rolling.Workload](c.Before)
 	is, err := actions.Typed[rolling.Workload](c.After)
@@ -39,6 +32,8 @@ func (s *Survey) checkRollout(ctx context.Context, c Change) (Result, error) {
 	switch {
 	case newTemplate && is.Spec.Paused:
 		return warning("The rollout is paused: no pods will be updated until it is resumed."), nil
+	case own == daemonSetKind && is.IsHeld() && mayExcludeNodes(was.Spec.Template.Spec, is.Spec.Template.Spec):
+		return warning("The update strategy is OnDelete: pods on nodes that are still selected will keep running until deleted."), nil
 	case newTemplate && is.IsHeld():
 		return warning("The update strategy is OnDelete: " + figure.Plural(was.Desired(), "pod") + " will keep running until deleted."), nil
 	case newTemplate:
@@ -52,18 +47,49 @@ func (s *Survey) checkRollout(ctx context.Context, c Change) (Result, error) {
 	}
 }
 
+// checkRollback follows getRollbackTo in kubernetes pkg/controller/deployment.
+func (s *Survey) checkRollback(ctx context.Context, c Change) (Result, error) {
+	if _, err := strconv.ParseInt(c.After.GetAnnotations()[appsv1.DeprecatedRollbackTo], 10, 64); err != nil {
+		return Result{}, nil
+	}
+
+	line := fmt.Sprintf("The annotation %s rolls the Deployment back: up to %s will be replaced.",
+		appsv1.DeprecatedRollbackTo, figure.Plural(numberAt(c.Before, 0, "status", "replicas"), "pod"))
+
+	return Result{Warnings: []string{line}, ending: s.endSurplus(ctx, c, 0)}, nil
+}
+
+// checkControlledSet is for a ReplicaSet whose Deployment finds it by its template, and decides its replicas.
+func (s *Survey) checkControlledSet(ctx context.Context, c Change) (Result, error) {
+	owner := metav1.GetControllerOf(c.After)
+	have, want := numberAt(c.Before, 1, "spec", "replicas"), numberAt(c.After, 1, "spec", "replicas")
+	if owner == nil || ownerKind(*owner) != deploymentKind.GroupKind() || have == 0 {
+		return Result{}, nil
+	}
+
+	switch {
+	case c.changes(field{"spec", "template"}):
+		line := fmt.Sprintf("Deployment %s will take the ReplicaSet for an old revision: %s will be replaced.", owner.Name, figure.Plural(have, "pod"))
+		return Result{Warnings: []string{line}, ending: s.endSurplus(ctx, c, 0)}, nil
+	case want > have:
+		line := fmt.Sprintf("Deployment %s will scale the ReplicaSet back: %s will be deleted, not always the new ones.", owner.Name, figure.Plural(want-have, "pod"))
+		return Result{Warnings: []string{line}, ending: s.endSurplus(ctx, c, max(2*have-want, 0))}, nil
+	default:
+		return Result{}, nil
+	}
+}
+
 func (s *Survey) describeRollout(ctx context.Context, c Change, is *rolling.Workload) Result {
 	own := kindOf(c.Target)
 
 	pods, err := s.activePods(ctx, c)
 	if err != nil {
-		return Result{Warnings: []string{describePace(is, own, is.Desired())}, ending: ending{unread: err}}
+		updated := max(is.Desired()-is.Strategy().RollingUpdate.Partition, 0)
+		return Result{Warnings: []string{describePace(is, own, updated)}, ending: ending{unread: err}}
 	}
 
 	revisions, err := s.findRevisions(ctx, c, is.Spec.Template)
-	isCurrent := func(pod *corev1.Pod) bool {
-		return revisions.Has(pod.Labels[appsv1.ControllerRevisionHashLabelKey]) || revisions.Has(metav1.GetControllerOfNoCopy(pod).Name)
-	}
+	isCurrent := func(pod *corev1.Pod) bool { return hasRevision(pod, revisions) }
 
 	outdated := filter(pods, func(pod *corev1.Pod) bool {
 		heldBack := own == statefulSetKind && ordinalOfPod(pod) < is.FirstUpdated()
@@ -97,38 +123,6 @@ func ordinalOfPod(pod *corev1.Pod) int {
 	return ordinal
 }
 
-// findRevisions returns the names by which pods refer to the revisions with a template. A controller uses such a
-// revision again, and keeps its pods.
-func (s *Survey) findRevisions(ctx context.Context, c Change, template corev1.PodTemplateSpec) (sets.Set[string], error) {
-	in := selection{c.Target.Namespace, selectorOf(c.Before)}
-	names := sets.New[string]()
-
-	if kindOf(c.Target) == deploymentKind {
-		all, err := s.replicaSetsIn(ctx, in)
-		for _, set := range all {
-			if metav1.IsControlledBy(set, c.Before) && rolling.SameTemplate(set.Spec.Template, template) {
-				names.Insert(set.Name)
-			}
-		}
-		return names, err
-	}
-
-	client := typed.AppsV1(s.Cluster.Kube().REST()).ControllerRevisions(in.namespace)
-	all, err := listSelected[*appsv1.ControllerRevision](ctx, "the ControllerRevisions", in.selector, client.List)
-
-	for _, revision := range all {
-		var saved rolling.Workload
-		readable := json.Unmarshal(revision.Data.Raw, &saved) == nil
-
-		if readable && metav1.IsControlledBy(revision, c.Before) && rolling.SameTemplate(saved.Spec.Template, template) {
-			// A DaemonSet's pods have the revision's hash, and a StatefulSet's its name.
-			names.Insert(cmp.Or(revision.Labels[appsv1.ControllerRevisionHashLabelKey], revision.Name))
-		}
-	}
-
-	return names, err
-}
-
 // stopsAllAtOnce reports whether a rolling update may stop every pod before a new one is ready. Recreate has a sentence of its own.
 func stopsAllAtOnce(w *rolling.Workload) bool {
 	_, unavailable := w.Limits()
@@ -151,7 +145,7 @@ func describePace(r *rolling.Workload, k kind, pods int) string {
 	case k == deploymentKind && limits.MaxSurge != nil && limits.MaxUnavailable != nil:
 		return fmt.Sprintf("%s in a rolling update: maxUnavailable %s, maxSurge %s.", replaced, limits.MaxUnavailable, limits.MaxSurge)
 	case k == statefulSetKind && limits.Partition > 0:
-		return fmt.Sprintf("Only pods with an ordinal of %d or more (rollingUpdate.partition) will be replaced, %s.", limits.Partition, pace)
+		return fmt.Sprintf("%s %s: only those with an ordinal of %d or more (rollingUpdate.partition).", replaced, pace, r.FirstUpdated())
 	case r.Spec.PodManagementPolicy == "OrderedReady" && r.Status.ReadyReplicas < r.Status.Replicas:
 		return fmt.Sprintf("%s %s, but only after all are ready (currently %d/%d ready). Delete any pod that never becomes ready.",
 			replaced, pace, r.Status.ReadyReplicas, r.Status.Replicas)

@@ -11,6 +11,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	autoscalingv2 "k8s.io/api/autoscaling/v2"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -47,6 +48,11 @@ type shared struct {
 	budgets     memo.Map[string, []*policyv1.PodDisruptionBudget]          // by namespace
 	pods        memo.Map[selection, []*corev1.Pod]
 	replicaSets memo.Map[selection, []*appsv1.ReplicaSet]
+	revisions   memo.Map[selection, []*appsv1.ControllerRevision]
+	jobs        memo.Map[string, []*batchv1.Job] // by namespace
+	podsOn      memo.Map[string, []corev1.Pod]   // by node
+	controllers memo.Map[listing, []*unstructured.Unstructured]
+	daemonSets  memo.Map[types.NamespacedName, *appsv1.DaemonSet]
 	metadata    memo.Map[listing, []dependent]
 	owners      memo.Map[ownerKey, *unstructured.Unstructured]
 	ready       memo.Map[ownership.Ref, int]
@@ -117,6 +123,15 @@ func harmless(err error) bool {
 // should not have to type the name for every routine change.
 func unchecked(what string, err error) Result {
 	return warning("Could not check " + what + " (" + briefCause(err) + ").")
+}
+
+// uncheckedUnlessAbsent is [unchecked] for a read of something that does no harm if it does not exist.
+func uncheckedUnlessAbsent(what string, err error) Result {
+	if harmless(err) {
+		return Result{}
+	}
+
+	return unchecked(what, err)
 }
 
 func briefCause(err error) string {

@@ -18,6 +18,7 @@ type Workload struct {
 		Replicas             *int                           `json:"replicas"`
 		Template             corev1.PodTemplateSpec         `json:"template"`
 		Paused               bool                           `json:"paused"`
+		MinReadySeconds      int                            `json:"minReadySeconds"`
 		Suspend              bool                           `json:"suspend"`
 		Strategy             Strategy                       `json:"strategy"`
 		UpdateStrategy       Strategy                       `json:"updateStrategy"`
@@ -75,8 +76,23 @@ func (w *Workload) Desired() int {
 
 // Releases reports whether a template that an earlier version has held back rolls out now.
 func (w *Workload) Releases(was *Workload) bool {
-	isLooser := was.IsHeld() || w.partition() < was.partition() || w.Recreates() && !was.Recreates()
+	lowerPartition := was.partition() > 0 && w.FirstUpdated() < was.FirstUpdated()
+	nowRecreates := w.Recreates() && !was.Recreates()
+	isLooser := was.IsHeld() || lowerPartition || nowRecreates || w.isFaster(was)
+
 	return isLooser && !w.IsHeld() && was.HasOutdatedPods()
+}
+
+// isFaster reports whether a rollout that waits for its new pods may now replace more, with as many replicas as before.
+func (w *Workload) isFaster(was *Workload) bool {
+	unscaled := *w
+	unscaled.Spec.Replicas = was.Spec.Replicas
+	unscaled.Status = was.Status
+
+	surge, unavailable := unscaled.Limits()
+	oldSurge, oldUnavailable := was.Limits()
+
+	return surge > oldSurge || unavailable > oldUnavailable || w.Spec.MinReadySeconds < was.Spec.MinReadySeconds
 }
 
 // Limits returns how many pods a rollout may add, and how many may be unavailable. It follows ResolveFenceposts; only a

@@ -30,6 +30,29 @@ worlds:
       status: *ready
     PersistentVolumeClaim/data-db-1: {spec: {volumeName: pv}}
     PersistentVolume/pv: {spec: {persistentVolumeReclaimPolicy: Delete}}
+  daemon:
+    Node/n1: {metadata: {labels: {disks: local}}}
+    Node/n2: {metadata: {labels: {disks: local, zone: b}}}
+    DaemonSet/store:
+      spec:
+        selector: {matchLabels: {app: store}}
+        updateStrategy: {type: OnDelete}
+        template: {spec: {nodeSelector: {disks: local}}}
+      status: {desiredNumberScheduled: 1, numberReady: 2}
+    Pod/store-1:
+      owners: DaemonSet/store
+      metadata: {labels: {app: store}}
+      spec: {nodeName: n1, nodeSelector: {disks: local}, volumes: [{name: buffer, emptyDir: {}}]}
+      status: *ready
+  cron:
+    CronJob/export: {spec: {successfulJobsHistoryLimit: 3}}
+    Job/export-1: {owners: CronJob/export, status: {startTime: "1999-01-01T00:00:00Z", conditions: &complete [{type: Complete, status: "True"}]}}
+    Job/export-2: {owners: CronJob/export, status: {startTime: "1999-01-02T00:00:00Z", conditions: *complete}}
+    Job/export-3: {owners: CronJob/export, spec: {selector: {matchLabels: {job: export-3}}}, status: {active: 1, failed: 2, startTime: "1999-01-03T00:00:00Z"}}
+    Pod/export-1-a: {owners: Job/export-1, status: {phase: Succeeded}}
+    Pod/export-3-a: {owners: Job/export-3, metadata: {annotations: {batch.kubernetes.io/job-completion-index: "2"}}, status: {phase: Running}}
+    PersistentVolumeClaim/results: {owners: Job/export-1, spec: {volumeName: pv}}
+    PersistentVolume/pv: {spec: {persistentVolumeReclaimPolicy: Delete}}
 
 cases:
   # Which pods end, and what ends with them.
@@ -142,7 +165,7 @@ cases:
     marked: StatefulSet/db
     says: |
       Pending changes to the pod template will roll out now.
-      Only pods with an ordinal of 1 or more (rollingUpdate.partition) will be replaced, one at a time.
+      1 pod will be replaced one at a time: only those with an ordinal of 1 or more (rollingUpdate.partition).
   restart with an emptyDir:
     world: web
     with: {Pod/web-a-1: {spec: {volumes: [{name: uploads, emptyDir: {}}]}}}
@@ -215,6 +238,160 @@ cases:
     marked: Job/import
     says: activeDeadlineSeconds has already elapsed, so the Job will fail, and 1 active pod will be deleted.
 
+  # Fields whose change makes a controller delete something.
+  node label that a DaemonSet selects:
+    world: daemon
+    with:
+      Pod/store-1: {spec: {volumes: [{name: buffer, emptyDir: {}}, {name: d, persistentVolumeClaim: {claimName: ledger}}]}}
+      PersistentVolumeClaim/ledger: *deleted
+    do: objects.label disks-
+    marked: Node/n1
+    says: |
+      ! PVC shop/ledger is Terminating, and exists only as long as Pod store-1. After that:
+      ! 1 PVC will be deleted (not bound to a volume): ledger.
+      Pods whose DaemonSet no longer selects the node will be deleted at once: shop/store-1.
+      Local data will be lost: emptyDir buffer.
+  node label that nothing selects:
+    world: daemon
+    do: objects.label team=shop
+    marked: Node/n1
+  new node label that a DaemonSet avoids:
+    world: daemon
+    with:
+      DaemonSet/store:
+        spec: {template: {spec: {affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {
+          nodeSelectorTerms: [{matchExpressions: [{key: spot, operator: DoesNotExist}]}]}}}}}}
+    do: objects.label spot=yes
+    marked: Node/n1
+    says: |
+      Pods whose DaemonSet no longer selects the node will be deleted at once: shop/store-1.
+      Local data will be lost: emptyDir buffer.
+  node label without the DaemonSet:
+    world: daemon
+    forbidden: [DaemonSet/store]
+    do: objects.label team=shop
+    marked: Node/n1
+    says: Could not check the node affinity of the DaemonSets on the node (forbidden).
+  node label that a Deployment selects:
+    world: web
+    with: {Node/n1: {metadata: {labels: {disks: local}}}, Pod/web-a-1: {spec: {nodeSelector: {disks: local}}}}
+    do: objects.label disks-
+    marked: Node/n1
+    says: "Pods that no longer select the node keep running, but will fail (NodeAffinity) when its kubelet restarts: shop/web-a-1."
+  DaemonSet that leaves a node:
+    world: daemon
+    edit: {spec: {template: {spec: {nodeSelector: {zone: b}}}}}
+    marked: DaemonSet/store
+    says: |
+      Pods on nodes that the DaemonSet no longer selects will be deleted at once, without a rolling update: store-1.
+      The update strategy is OnDelete: pods on nodes that are still selected will keep running until deleted.
+      Local data will be lost: emptyDir buffer.
+  DaemonSet that selects more nodes:
+    world: daemon
+    edit: {spec: {template: {spec: {nodeSelector: null}}}}
+    marked: DaemonSet/store
+    says: "The update strategy is OnDelete: 1 pod will keep running until deleted."
+  shorter toleration:
+    with:
+      Node/n1: {spec: {taints: [{key: repair, effect: NoExecute}]}}
+      Pod/tool: {spec: {nodeName: n1, tolerations: [{key: repair}]}}
+    edit: {spec: {tolerations: [{key: repair, tolerationSeconds: 60}]}}
+    marked: Pod/tool
+    says: "! Pod tool will be deleted within 60s: it tolerates a NoExecute taint of its node no longer than that. It has no controller, and will not be re-created."
+  deadline of a pod:
+    world: db
+    with: {Pod/db-0: {status: {startTime: "1999-01-01T00:00:00Z"}}}
+    edit: {spec: {activeDeadlineSeconds: 5}}
+    marked: Pod/db-0
+    says: |
+      activeDeadlineSeconds has already elapsed, so Pod db-0 will be terminated and fail.
+      Controlled by StatefulSet db, which may revert this: change the owner instead.
+  lower history limit:
+    world: cron
+    edit: {spec: {successfulJobsHistoryLimit: 1}}
+    marked: CronJob/export
+    says: |
+      ! A Job that will be deleted owns PVCs:
+      ! 1 PVC will be permanently deleted with all data: results.
+      Completed Jobs beyond successfulJobsHistoryLimit (1) will be deleted with their pods and logs: export-1.
+  history limit that keeps all:
+    world: cron
+    edit: {spec: {successfulJobsHistoryLimit: 2}}
+    marked: CronJob/export
+  history limit without the Jobs:
+    world: cron
+    forbidden: [Job]
+    edit: {spec: {successfulJobsHistoryLimit: 1}}
+    marked: CronJob/export
+    says: |
+      Completed Jobs and their logs beyond successfulJobsHistoryLimit (1) will be deleted.
+      Could not check which Jobs these are, and what they own (forbidden).
+  concurrency policy Replace:
+    world: cron
+    with: {CronJob/export: {status: {active: [{name: export-3, uid: Job/export-3}]}}, ConfigMap/progress: {owners: Job/export-3}}
+    edit: {spec: {concurrencyPolicy: Replace}}
+    marked: CronJob/export
+    says: |
+      At the next run, which may start at once, Jobs that are still active will be deleted (concurrencyPolicy Replace): export-3.
+      Deleted with the Job that owns them, which undo cannot restore: ConfigMap progress.
+  backoffLimit below the failures:
+    world: cron
+    with: {CronJob/export: {spec: {failedJobsHistoryLimit: 0}}}
+    edit: {spec: {backoffLimit: 1}}
+    marked: Job/export-3
+    says: |
+      backoffLimit is already reached, so the Job will fail, and 1 active pod will be deleted.
+      Failed Jobs beyond failedJobsHistoryLimit (0) will be deleted with their pods and logs: export-3.
+      Controlled by CronJob export, which may revert this: change the owner instead.
+  backoffLimit at the failures:
+    world: cron
+    with: {Job/export-3: {owners: null}}
+    edit: {spec: {backoffLimit: 2}}
+    marked: Job/export-3
+  fewer completions:
+    world: cron
+    with: {Job/export-3: {owners: null, spec: {completions: 3, parallelism: 3, ttlSecondsAfterFinished: 60}, status: {completedIndexes: 0-1}}}
+    edit: {spec: {completions: 2, parallelism: 2}}
+    marked: Job/export-3
+    says: |
+      Pods whose index is beyond completions will be deleted: export-3-a.
+      Job export-3 will be deleted 60s after it has finished (ttlSecondsAfterFinished), with its pods and logs.
+  rollout that pushes out a revision with a Secret:
+    world: web
+    with: {Deployment/web: {spec: {revisionHistoryLimit: 0}}, Secret/key: {owners: ReplicaSet/web-a}}
+    do: workloads.restart
+    marked: Deployment/web
+    says: |
+      ! Deleted with the revision that owns them, which undo cannot restore: Secret key.
+      2 pods will be replaced in a rolling update: maxUnavailable 25%, maxSurge 25%.
+  stalled rollout with a higher maxUnavailable:
+    world: web
+    with: {Deployment/web: {spec: {template: {spec: {containers: [{name: app, image: "web:2"}]}}}, status: {replicas: 3, updatedReplicas: 1}}}
+    edit: {spec: {strategy: {rollingUpdate: {maxUnavailable: 1}}}}
+    marked: Deployment/web
+    says: |
+      Pending changes to the pod template will roll out now.
+      2 pods will be replaced in a rolling update: maxUnavailable 1, maxSurge 25%.
+  rollback by annotation:
+    world: web
+    do: objects.annotate deprecated.deployment.rollback.to=1
+    marked: Deployment/web
+    says: "The annotation deprecated.deployment.rollback.to rolls the Deployment back: up to 2 pods will be replaced."
+  lower maxReplicas:
+    world: web
+    with: {HorizontalPodAutoscaler/web: {spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, maxReplicas: 9}}}
+    edit: {spec: {maxReplicas: 1}}
+    marked: HorizontalPodAutoscaler/web
+    says: "The autoscaler will scale Deployment web down to 1 at once: 1 pod will be deleted."
+  pod that a DaemonSet adopts:
+    world: daemon
+    with: {Pod/tool: {spec: {nodeName: n1}}}
+    do: objects.label app=store
+    marked: Pod/tool
+    says: |
+      DaemonSet store will adopt the pod, so pods on that node may be deleted as surplus or outdated: store-1, tool.
+      Local data will be lost: emptyDir buffer.
+
   # Which objects go with it.
   Deployment with only its own pods:
     world: web
@@ -235,10 +412,15 @@ cases:
       Its dependents will also be deleted, and undo cannot restore them: Deployment web; Pod web-a-1, web-a-2.
       Local data will be lost: emptyDir wal.
   Secret behind a custom resource:
-    with: {Service/web: {}, Backup/b: {owners: Service/web}, Secret/key: {owners: Backup/b}}
+    with: {Service/web: {spec: {selector: {app: web}}}, Backup/b: {owners: Service/web}, Secret/key: {owners: Backup/b}}
     do: objects.delete
     marked: Service/web
     says: "! Its dependents will also be deleted, and undo cannot restore them: Secret key; Backup b."
+  Service without a selector:
+    with: {Service/legacy: {}}
+    do: objects.delete
+    marked: Service/legacy
+    says: The Service has no selector. Endpoints with its name will also be deleted, and undo cannot restore them.
   another owner remains:
     with: &twoOwners {Database/a: {}, Database/b: {}, Secret/key: {owners: Database/a Database/b}}
     do: objects.delete
