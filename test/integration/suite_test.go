@@ -40,6 +40,8 @@ func TestControlPlane(t *testing.T) {
 		"RestoreOfPrunedField": testRestoreOfPrunedField, "LossesOfOneFile": testLossesOfOneFile,
 	})
 	s.sideBySide(t, parts{"RandomRemovals": testRandomRemovals, "RoutineChanges": testRoutineChanges})
+	// Its DaemonSets may put pods on the nodes of others.
+	t.Run("RandomFields", func(t *testing.T) { testRandomFields(t, s, 0, 1) })
 	t.Run("Members", func(t *testing.T) { testMembersBelowKubernetes(t, s) }) // requests time out while the leader changes
 }
 
