@@ -26,22 +26,31 @@ type line struct {
 	spans []draw.Span // replaces text
 }
 
-// head says what the action applies to. Names are never cut, because two long ones may differ only at the end.
+// head says what the action applies to, and what it destroys. Names are never cut, because two long ones may differ only at the end.
 func (d *dialog) head(width int) []line {
 	var ls []line
 	for _, t := range d.c.Identity {
 		ls = append(ls, wrap(t.String(), width, theme.Dim)...)
 	}
-	ls = append(ls, d.losses(width)...)
+	var names []line
 	const most = 6
 	for i, t := range d.c.Targets {
 		if i == most && len(d.c.Targets) > most+1 {
-			ls = append(ls, line{text: safe.Sprintf("and %d more", len(d.c.Targets)-most), style: theme.Strong})
+			names = append(names, line{text: safe.Sprintf("and %d more", len(d.c.Targets)-most), style: theme.Strong})
 			break
 		}
-		ls = append(ls, whole(t.String(), width, theme.Strong)...)
+		names = append(names, whole(t.String(), width, theme.Strong)...)
 	}
-	return append(ls, line{})
+
+	// One name is the heading. Several could push the losses off the screen.
+	switch losses := d.losses(width); {
+	case len(d.c.Targets) == 1:
+		return slices.Concat(ls, names, []line{{}}, losses)
+	case len(losses) > 0:
+		return slices.Concat(ls, losses, []line{{}}, names, []line{{}})
+	default:
+		return slices.Concat(ls, names, []line{{}})
+	}
 }
 
 // losses returns what is destroyed, and a refusal that the user may override, which is about a loss too.
@@ -51,7 +60,7 @@ func (d *dialog) losses(width int) []line {
 	}
 
 	var ls []line
-	for _, lost := range d.prepared.Lost {
+	for _, lost := range slices.Concat(d.prepared.NoUndo, d.prepared.Lost) {
 		ls = append(ls, wrap(lost, width, theme.Default)...)
 	}
 	if d.prepared.Denied != "" {

@@ -35,7 +35,7 @@ func (c *Catalog) Confirm(a pane.ActMsg) pane.Question {
 			p, previews, which := c.prepare(a, input)
 			if !p.IsRefused() {
 				dropped := c.env.Runner.UndoDrop(a.Action)
-				p.Lost = append(dropped.Lines(), p.Lost...)
+				p.NoUndo = append(p.NoUndo, dropped.Lines()...)
 				drop.Store(&dropped)
 			}
 			told.Store(&previews)
@@ -189,7 +189,7 @@ func (c *Catalog) prepare(a pane.ActMsg, input string) (pane.Prepared, []preview
 		p.Preview = append([]string{why}, p.Preview...)
 	}
 	if why := a.Action.UndoWarning(); why != "" {
-		p.Lost = append([]string{why}, p.Lost...)
+		p.NoUndo = []string{why}
 	}
 	if r := actions.Elsewhere(a.Action, which); r != nil && (p.Denied == "" || p.Override != "") {
 		if p.Denied != "" {

@@ -55,13 +55,14 @@ func TestWhatIsDestroyedComesFirst(t *testing.T) {
 
 	prepared := (&Catalog{env: env}).Confirm(marked).Prepare("")
 
+	first := append(prepared.NoUndo, prepared.Lost...)
 	want := []string{"Undo records exceed 256 MiB", "ConfigMap shop/b: Undo cannot restore", "ConfigMap shop/e: Undo cannot restore"}
-	if len(prepared.Lost) != len(want) || strings.Contains(strings.Join(prepared.Preview, "\n"), "Undo") {
+	if len(first) != len(want) || strings.Contains(strings.Join(prepared.Preview, "\n"), "Undo") {
 		t.Fatalf("%+v", prepared)
 	}
 	for i, start := range want {
-		if !strings.HasPrefix(prepared.Lost[i], start) {
-			t.Errorf("line %d is %q, want %q", i+1, prepared.Lost[i], start)
+		if !strings.HasPrefix(first[i], start) {
+			t.Errorf("line %d is %q, want %q", i+1, first[i], start)
 		}
 	}
 }

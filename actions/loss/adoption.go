@@ -169,7 +169,8 @@ func (s *Survey) checkSetAdoption(ctx context.Context, c Change) (Result, error)
 func (s *Survey) checkAdoptedPods(ctx context.Context, c Change) (Result, error) {
 	own := kindOf(c.Target)
 	manual, _, _ := unstructured.NestedBool(c.After.Object, "spec", "manualSelector")
-	if generated := own == jobKind && !manual; generated || selectorOf(c.After) == "" {
+	selectsOnlyNewPods := own == jobKind && !manual
+	if selectsOnlyNewPods || selectorOf(c.After) == "" {
 		return Result{}, nil
 	}
 

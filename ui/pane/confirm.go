@@ -77,7 +77,8 @@ func Yes(typed string) bool {
 // Prepared is what was found out before the user is asked.
 type Prepared struct {
 	Identity []safe.Text    // the cluster's identity, read again; nil if the Question's is still right
-	Lost     []string       // what is destroyed, which is shown before anything else; untrusted text
+	NoUndo   []string       // what will be impossible to undo, which is shown first
+	Lost     []string       // what is destroyed, which is shown next; untrusted text
 	Preview  []string       // untrusted text, one sentence each
 	Detail   [][]draw.Span  // lines to show unchanged below the sentences, such as a diff
 	Items    []actions.Item // of the Checklist

@@ -53,7 +53,7 @@ func confirmPrune(ctx context.Context, env *views.Env, namespace string) tea.Msg
 
 			// After a run that has stopped halfway, only the remaining pods are confirmed.
 			if prepared.Denied == "" && len(q.Targets) == len(found.Targets) {
-				prepared.Preview = slices.Insert(prepared.Preview, 0, found.Summary())
+				prepared.Lost = slices.Insert(prepared.Lost, 0, found.Summary())
 			}
 			return prepared
 		}
