@@ -27,6 +27,7 @@ const (
 	ScrollRight Intent = "table.scroll-right"
 	Enter       Intent = "table.enter"
 	Mark        Intent = "table.mark"
+	MarkDown    Intent = "table.mark-down"
 	MarkRange   Intent = "table.mark-range"
 	MarkClear   Intent = "table.mark-clear"
 	SortNext    Intent = "table.sort-next"
@@ -78,6 +79,7 @@ func Default() []Binding {
 	bind(ScrollLeft, "left h", "scroll left", false)
 	bind(ScrollRight, "right", "scroll right", false)
 	bind(Mark, "space", "mark", false)
+	bind(MarkDown, "", "mark and move down", false)
 	bind(MarkRange, "ctrl+space *", "mark a range", false)
 	bind(MarkClear, `ctrl+\`, "clear marks", false)
 	bind(SortNext, "shift+right", "sort by the next column", false)

@@ -42,7 +42,7 @@ type Key struct {
 	OnMarked  bool // it applies to all marked rows, if there are any
 }
 
-// Binding binds one or more keys to an intent within a scope.
+// Binding binds keys to an intent within a scope. Without keys, it is inactive until the user gives it one.
 type Binding struct {
 	Scope    Scope
 	Keys     []string
@@ -88,15 +88,15 @@ type Group struct {
 }
 
 // New returns a map. stacks are the sets of scopes that can be active together, innermost first. It returns an error
-// for bindings without key, intent, help or group, for key names that Bubble Tea never sends, for keys with two
+// for bindings without intent, help or group, for key names that Bubble Tea never sends, for keys with two
 // meanings in one scope, and for keys with two meanings in a stack, unless the inner binding has Instead set. The error
 // lists all problems, one per line.
 func New(bindings []Binding, stacks ...[]Scope) (*Map, error) {
 	m := &Map{bindings: slices.Clone(bindings), byKey: map[Scope]map[string]int{}}
 	var faults []error
 	for i, b := range m.bindings {
-		if b.Scope == "" || b.Intent == "" || len(b.Keys) == 0 || b.Help == "" || b.Group == "" {
-			faults = append(faults, fmt.Errorf("binding %q of scope %q: scope, keys, intent, help and group are required", b.Intent, b.Scope))
+		if b.Scope == "" || b.Intent == "" || b.Help == "" || b.Group == "" {
+			faults = append(faults, fmt.Errorf("binding %q of scope %q: scope, intent, help and group are required", b.Intent, b.Scope))
 			continue
 		}
 		keys := m.byKey[b.Scope]

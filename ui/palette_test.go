@@ -40,7 +40,7 @@ func TestPaletteNeverActsOnAnotherSelection(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScreen(t, 80, 24, theme.Options{})
-			s.press("space", "ctrl+a")
+			s.press("space", "j", "ctrl+a")
 			change(s)
 
 			s.answer("delete")

@@ -47,6 +47,9 @@ func MoveTable(t *table.Table, in keymap.Intent) bool {
 		t.Right()
 	case keymap.Mark:
 		t.ToggleMark()
+	case keymap.MarkDown:
+		t.ToggleMark()
+		t.Move(1)
 	case keymap.MarkRange:
 		t.MarkRange()
 	case keymap.MarkClear:

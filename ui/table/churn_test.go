@@ -258,6 +258,7 @@ func BenchmarkSetSourceAndDraw(b *testing.B) {
 			tb.Move(n / 2)
 			for range 5 {
 				tb.ToggleMark()
+				tb.Move(1)
 			}
 			c := draw.NewCanvas(200, 60)
 			b.ReportAllocs()

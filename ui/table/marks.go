@@ -2,7 +2,7 @@ package table
 
 import "slices"
 
-// ToggleMark marks or unmarks the row under the cursor and moves down by one row.
+// ToggleMark marks or unmarks the row under the cursor. The cursor stays, as in k9s.
 func (t *Table) ToggleMark() {
 	id, ok := t.Cursor()
 	if !ok {
@@ -15,7 +15,7 @@ func (t *Table) ToggleMark() {
 		t.marks[id] = struct{}{}
 		t.anchor = id
 	}
-	t.Move(1)
+	t.Move(0) // the user has selected this row
 }
 
 // MarkRange marks all rows from the last marked one to the cursor. If there is none, it marks the row under the cursor,

@@ -112,7 +112,7 @@ func TestGolden(t *testing.T) {
 				show(tb, size.w, size.h)
 				tb.Move(2)
 				tb.ToggleMark()
-				tb.Move(1)
+				tb.Move(2)
 				golden.RequireEqual(t, show(tb, size.w, size.h))
 			})
 		}
@@ -220,6 +220,7 @@ func TestCursorGoesOnFromWhatWasDeleted(t *testing.T) {
 	show(tb, 80, 10)
 	tb.Move(1)
 	tb.ToggleMark()
+	tb.Move(1)
 	for _, c := range []struct{ deleted, left, want string }{
 		{"b c", "a b c d e", "d"}, // they take a while to end
 		{"d", "a b c e", "e"},     // its row went first
@@ -338,10 +339,10 @@ func TestMoveToBeforeItIsThere(t *testing.T) {
 func TestMarks(t *testing.T) {
 	tb := newTable(unicodeTheme, newPods("a", "b", "c", "d", "e"))
 	tb.ToggleMark()
-	if id, _ := tb.Cursor(); id != "b" {
-		t.Errorf("after a mark the cursor is on %s, want b", id)
+	if id, _ := tb.Cursor(); id != "a" {
+		t.Errorf("after a mark the cursor is on %s, want a", id)
 	}
-	tb.Move(2)
+	tb.Move(3)
 	tb.MarkRange()
 	if got := tb.Marked(); !slices.Equal(got, []string{"a", "b", "c", "d"}) {
 		t.Errorf("marked are %v", got)

@@ -135,8 +135,8 @@ func TestEmptyDrillDown(t *testing.T) {
 func TestLogsOfMarkedPods(t *testing.T) {
 	pods := somePods(5)
 	p := listOf(t, podKind(), pods...)
-	p.Do(keymap.Mark)
-	p.Do(keymap.Mark)
+	p.Do(keymap.MarkDown)
+	p.Do(keymap.MarkDown)
 	for _, view := range []string{"logs", "logs-previous"} {
 		m, ok := logsOfMarked(view)(p)().(pane.OpenMsg)
 		if !ok || m.Ref.View != view || m.Ref.Object.Name != "" || m.Ref.Where == nil || m.Ref.Where.Label != "2 marked pods" {

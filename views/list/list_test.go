@@ -58,7 +58,7 @@ func TestNoTargetInThePlaceOfAMarkedRow(t *testing.T) {
 	} {
 		p, set := namesPane(t)
 		set("aaa", "bb", "c")
-		p.Do(keymap.Mark)
+		p.Do(keymap.MarkDown)
 		p.Do(keymap.Down)
 		lose(p, set)
 		if ts, why := p.Targets(del); len(ts) != 0 || !strings.Contains(why, "no longer listed") {

@@ -44,7 +44,7 @@ func TestWhatMayBeUsedIsDeletedAlone(t *testing.T) {
 	label, _ := registry.Lookup("objects.label")
 	mark := func(want int, why string) {
 		t.Helper()
-		p.Do(keymap.Mark)
+		p.Do(keymap.MarkDown)
 		if ts, said := p.Targets(remove); len(ts) != want || !strings.Contains(said, why) {
 			t.Errorf("%d are deleted: %s", len(ts), said)
 		}

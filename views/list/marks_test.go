@@ -1,0 +1,48 @@
+package list
+
+import (
+	"context"
+	"slices"
+	"testing"
+
+	"fathom/internal/testutil/testviews"
+	"fathom/keymap"
+	"fathom/ui/pane"
+	"fathom/views"
+)
+
+// press looks the keys up, and performs them in a list with the rows a to f.
+func press(t *testing.T, own []keymap.Own, keys ...string) *Pane {
+	t.Helper()
+	scopes := []keymap.Scope{keymap.Table}
+	bindings, err := keymap.New(keymap.Default(), scopes)
+	if err == nil {
+		bindings, err = bindings.With(own, [][]keymap.Scope{scopes})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	p, set := namesPane(t)
+	p.Env.Group = testviews.Group(t)
+	set("a", "b", "c", "d", "e", "f")
+	for _, key := range keys {
+		binding, _ := bindings.Lookup(scopes, key)
+		p.Do(binding.Intent)
+	}
+	return p
+}
+
+func TestKeysOfK9sMarkNeighbours(t *testing.T) {
+	p := press(t, nil, "space", "j", "space", "j", "space")
+	if got := p.Table.Marked(); !slices.Equal(got, []string{"a", "b", "c"}) {
+		t.Errorf("marked are %v", got)
+	}
+}
+
+func TestMarkDownCanBeBound(t *testing.T) {
+	p := press(t, []keymap.Own{{Name: "table.mark-down", Key: "space"}}, "space", "space")
+	if got := p.Table.Marked(); !slices.Equal(got, []string{"a", "b"}) || p.Row().GetName() != "c" {
+		t.Errorf("marked are %v, and the cursor is on %s", got, p.Row().GetName())
+	}
+}
