@@ -7,6 +7,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/ui/pane"
 )
@@ -22,6 +23,11 @@ type Clipboard struct {
 
 // copyWithin limits how long the program may take.
 const copyWithin = 2 * time.Second
+
+const (
+	maxCopiedName = 1024 // in cells
+	maxShownNames = 10   // in the message that stands in for the clipboard
+)
 
 // Copy puts a text on the clipboard. done is what to say then: "copied web".
 func (e *Env) Copy(text, done string) tea.Cmd {
@@ -45,11 +51,27 @@ func (e *Env) Copy(text, done string) tea.Cmd {
 
 // CopyName copies a name.
 func (e *Env) CopyName(name string) tea.Cmd {
-	text := safe.Bounded(name, 1024)
+	text := safe.Bounded(name, maxCopiedName)
 	if e.Clipboard == nil {
 		return Send(pane.ToastMsg{Text: safe.Sprintf("clipboard disabled over SSH; the name is %s", text)})
 	}
 	return e.Copy(text.String(), "copied "+text.String())
+}
+
+// CopyNames copies one or more names, each on a line. noun says what one of them is.
+func (e *Env) CopyNames(names []string, noun string) tea.Cmd {
+	if len(names) == 1 {
+		return e.CopyName(names[0])
+	}
+
+	lines := make([]string, len(names))
+	for i, name := range names {
+		lines[i] = safe.Bounded(name, maxCopiedName).String()
+	}
+	if e.Clipboard == nil {
+		return Toast("clipboard disabled over SSH; the "+noun+"s are "+figure.Some(lines, maxShownNames), false)
+	}
+	return e.Copy(strings.Join(lines, "\n"), "copied "+figure.Plural(len(lines), noun))
 }
 
 // CopyText copies a text of several lines.

@@ -7,6 +7,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/feed"
@@ -68,9 +69,30 @@ func CrossCheckKey() Key {
 	return NewKey("object.cross-check", "V", "compare etcd with the API server", sided.CrossCheck)
 }
 
-// CopyNameKey copies the name of the selected object.
+// The intents that copy from the marked rows, or else from the selected one.
+const (
+	CopyNameIntent      keymap.Intent = "object.copy-name"
+	CopyNamespaceIntent keymap.Intent = "object.copy-namespace"
+)
+
+// CopyNameKey copies the names of the marked or selected objects.
 func CopyNameKey(keys string) Key {
-	return NewKey("object.copy-name", keys, "copy the name", func(p interface{ CopyName() tea.Cmd }) tea.Cmd { return p.CopyName() })
+	return NewKey(CopyNameIntent, keys, "copy the name", func(p interface{ CopyName() tea.Cmd }) tea.Cmd { return p.CopyName() })
+}
+
+func copyNamespaceKey() Key {
+	key := ObjectKey(CopyNamespaceIntent, "n", "copy the namespace", inNamespace((*Env).CopyName))
+	ofSelected := key.Do
+
+	key.Do = func(env *Env, p pane.Pane) tea.Cmd {
+		if list, ok := p.(interface{ CopyMarkedNamespaces() tea.Cmd }); ok {
+			if cmd := list.CopyMarkedNamespaces(); cmd != nil {
+				return cmd
+			}
+		}
+		return ofSelected(env, p)
+	}
+	return key
 }
 
 // OnObject is a pane in which a Kubernetes object can be selected.
@@ -134,6 +156,6 @@ func objectKeys() []Key {
 		ObjectKey("object.namespace", "w", "switch to its namespace", inNamespace(func(_ *Env, ns string) tea.Cmd {
 			return Send(pane.NamespaceMsg{Namespace: ns})
 		})),
-		ObjectKey("object.copy-namespace", "n", "copy the namespace", inNamespace((*Env).CopyName)),
+		copyNamespaceKey(),
 	}
 }

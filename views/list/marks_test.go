@@ -46,3 +46,35 @@ func TestMarkDownCanBeBound(t *testing.T) {
 		t.Errorf("marked are %v, and the cursor is on %s", got, p.Row().GetName())
 	}
 }
+
+func TestCopyTakesTheMarkedRows(t *testing.T) {
+	for want, keys := range map[string][]string{
+		"f":    {"G"},
+		"a":    {"space", "G"},
+		"a\nb": {"j", "space", "k", "space", "G"},
+	} {
+		p := press(t, nil, keys...)
+		var copied string
+		p.Env.Clipboard = &views.Clipboard{Program: func(_ context.Context, text string) error {
+			copied = text
+			return nil
+		}}
+
+		if p.CopyName()(); copied != want {
+			t.Errorf("after %v, %q is copied, want %q", keys, copied, want)
+		}
+	}
+}
+
+func TestMarkedNamesWithoutAClipboard(t *testing.T) {
+	p := press(t, nil, "space", "j", "space")
+	testviews.MustSay(t, p.CopyName()().(pane.ToastMsg).Text.String(), "the names are a", "b")
+	testviews.MustSay(t, p.CopyMarkedNamespaces()().(pane.ToastMsg).Text.String(), "have no namespace")
+}
+
+func TestSaveTakesTheMarkedRows(t *testing.T) {
+	p := press(t, nil, "space", "j", "j", "space", "G")
+	if got := answerSave(t, p.Do(keymap.SaveTable), "marked.txt")(); got != "NAME\na\nc\n" {
+		t.Errorf("the file has %q", got)
+	}
+}

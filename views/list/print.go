@@ -64,8 +64,8 @@ func printRows(cols []Column, rows []feed.Row, now time.Time, wide, namespaces b
 
 func (p *Pane) save() tea.Cmd { return p.SaveRows(nil) }
 
-// SaveRows writes the rows to a file as `fathom print` does, in the format of the file's extension. The formats of own,
-// which may be nil, take precedence.
+// SaveRows writes the marked rows, or else all, to a file as `fathom print` does, in the format of the file's extension.
+// The formats of own, which may be nil, take precedence.
 func (p *Pane) SaveRows(own views.Saver) tea.Cmd {
 	shown, columns, now, namespaces := p.Shown, p.decl.Columns, p.now(), watchers.Several(p.Opened.Namespace)
 	if shown.Len() == 0 {
@@ -77,8 +77,10 @@ func (p *Pane) SaveRows(own views.Saver) tea.Cmd {
 		hint = own.SaveFormats()
 	}
 
-	count := figure.Plural(shown.Len(), "row")
-	if !p.Expr.IsEmpty() {
+	count, saved := figure.Plural(shown.Len(), "row"), shown.All
+	if marked := Marked[feed.Row](p); len(marked) > 0 {
+		count, saved = figure.Plural(len(marked), "marked row"), func() []feed.Row { return marked }
+	} else if !p.Expr.IsEmpty() {
 		count = figure.Plural(shown.Len(), "filtered row")
 	}
 
@@ -96,7 +98,7 @@ func (p *Pane) SaveRows(own views.Saver) tea.Cmd {
 		}
 
 		write := func(_ context.Context, w io.Writer) error {
-			rows := printRows(columns, shown.All(), now, true, namespaces)
+			rows := printRows(columns, saved(), now, true, namespaces)
 			return rows.Write(format, w)
 		}
 		return views.FileContent{What: what, Write: write}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	tea "charm.land/bubbletea/v2"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/actions"
 	"fathom/actions/registry"
@@ -27,12 +28,37 @@ func (p *Pane) AtMarked() (why string) {
 // NoRow says that no row is selected, because there is none.
 func (p *Pane) NoRow() string { return "no " + cmp.Or(p.decl.One, "row") + " is selected" }
 
-// CopyName copies the name of the selected row.
+// CopyName copies the names of the marked rows, or else that of the selected one.
 func (p *Pane) CopyName() tea.Cmd {
+	var names []string
+	for _, r := range Marked[feed.Row](p) {
+		names = append(names, r.GetName())
+	}
+	if len(names) > 0 {
+		return p.Env.CopyNames(names, "name")
+	}
+
 	if r := p.Row(); r != nil {
 		return p.Env.CopyName(r.GetName())
 	}
 	return views.Toast(p.NoRow(), true)
+}
+
+// CopyMarkedNamespaces copies each namespace of the marked rows once. It returns nil if no row is marked.
+func (p *Pane) CopyMarkedNamespaces() tea.Cmd {
+	marked := Marked[feed.Row](p)
+	if len(marked) == 0 {
+		return nil
+	}
+
+	namespaces := sets.New[string]()
+	for _, r := range marked {
+		namespaces.Insert(r.GetNamespace())
+	}
+	if namespaces.Delete("").Len() == 0 {
+		return views.Toast("the marked rows have no namespace", true)
+	}
+	return p.Env.CopyNames(sets.List(namespaces), "namespace")
 }
 
 // Gone says that the row under the cursor went away, so that the next key is not for the row that took its place. It is empty otherwise.

@@ -245,7 +245,7 @@ func (p *forwards) open() tea.Cmd {
 	case !ok:
 		return nil
 	case f.live != nil:
-		return p.CopyName()
+		return p.Env.CopyName(f.GetName())
 	case p.Env.Cluster.ReadOnly():
 		return views.Toast(noForwards, true)
 	}
