@@ -138,10 +138,8 @@ func fromLoader(flags *genericclioptions.ConfigFlags) (*kubeSource, error) {
 	if ns, _, err := loader.Namespace(); err == nil {
 		id.Namespace, id.Named = ns, str(flags.Namespace) != "" || raw.Contexts[name] != nil && raw.Contexts[name].Namespace != ""
 	}
-	for ns := range strings.SplitSeq(id.Namespace, ",") { // with -n, also several: shop,team-*
-		if errs := validation.IsDNS1123Label(strings.ReplaceAll(ns, "*", "x")); id.Namespace != "" && len(errs) > 0 {
-			return nil, &kubeProblem{why: fmt.Sprintf("%q is not a valid namespace name", ns), fix: "fix the -n value or the context's namespace", badNamespace: true}
-		}
+	if err := checkNamespaces(id.Namespace); err != nil {
+		return nil, err
 	}
 	if cfg.AuthProvider != nil && cfg.AuthProvider.Name != credentials.OIDC {
 		return nil, &kubeProblem{
@@ -156,6 +154,16 @@ func fromLoader(flags *genericclioptions.ConfigFlags) (*kubeSource, error) {
 		return nil, &kubeProblem{why: src.where() + ": " + mask.OneLine(err.Error()), fix: "fix the kubeconfig, or pass a different --kubeconfig or --context"}
 	}
 	return src, nil
+}
+
+// checkNamespaces accepts no namespace, one, or several as in -n shop,team-*.
+func checkNamespaces(selection string) error {
+	for ns := range strings.SplitSeq(selection, ",") {
+		if errs := validation.IsDNS1123Label(strings.ReplaceAll(ns, "*", "x")); selection != "" && len(errs) > 0 {
+			return &kubeProblem{why: fmt.Sprintf("%q is not a valid namespace name", ns), fix: "fix the -n value or the context's namespace", badNamespace: true}
+		}
+	}
+	return nil
 }
 
 func inCluster(cfg *rest.Config) bool {

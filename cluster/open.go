@@ -21,6 +21,11 @@ import (
 // [Cluster.Missing]. Open also succeeds if there is neither an API server nor an etcd; Preflight and Doctor report
 // that.
 func Open(o Options) (*Cluster, error) {
+	namespace := str(copyFlags(o.Flags).Namespace)
+	if err := checkNamespaces(namespace); err != nil {
+		return nil, err
+	}
+
 	c := &Cluster{opt: o, guard: guard.New(o.ReadOnly).Logging(o.Requests), recognizer: newRecognizer(o.Memory)}
 	if err := c.openKube(); err != nil {
 		return nil, err
@@ -30,6 +35,9 @@ func Open(o Options) (*Cluster, error) {
 		return nil, err
 	}
 	c.recognizer.named(c.identity) // before the server is set to etcd's, because then no API server was named
+	if c.kube == nil {             // -n also applies to dumps, snapshots and etcd
+		c.identity.Namespace, c.identity.Named = namespace, namespace != ""
+	}
 	if c.kube == nil && c.etcd != nil {
 		c.identity.Server, c.identity.Source = c.etcd.members[0].Endpoint, c.etcd.source
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"fathom/cluster"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -63,8 +64,7 @@ func TestADumpStartsOnAllNamespacesIfItLacksTheUsers(t *testing.T) {
 
 func TestADumpStartsInTheNamespaceOfTheFlag(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		env := startDashboard(t, writeOnePodDump(t)).first.env
-		env.Cluster.Options().Flags.Namespace = new("mine")
+		env := startDashboard(t, writeOnePodDump(t), func(o *cluster.Options) { o.Flags.Namespace = new("mine") }).first.env
 
 		f := newFlags()
 		f.widenToDump(env)

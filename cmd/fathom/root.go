@@ -261,8 +261,6 @@ func (f *flags) namespace(c *cluster.Cluster, m *remember.Memory) string {
 		return was
 	case id.Named:
 		return id.Namespace
-	default: // without a kubeconfig
-		return given(c)
 	}
 	return ""
 }

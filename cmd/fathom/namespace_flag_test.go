@@ -1,0 +1,38 @@
+package main
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"fathom/internal/testutil/testapi"
+)
+
+func TestNamespaceFlagNeedsNoKubeconfig(t *testing.T) {
+	t.Parallel()
+	home := t.TempDir()
+	without := []string{"HOME=" + home}
+	with := append(slices.Clone(without), "KUBECONFIG="+testapi.Kubeconfig(t, t.TempDir(), "c", startConfigMapServer(t, refuseNothing).URL, "{}"))
+
+	// The Service names no namespace, and its new selector misses the pods of kestrel/api.
+	dump, manifest := filepath.Join("testdata", "namespace", "dump.yaml"), filepath.Join("testdata", "namespace", "service.yaml")
+
+	for _, c := range []struct {
+		command string
+		code    int
+		says    string
+	}{
+		{"forecast -n kestrel --fail-on warning -f " + manifest, 3, "kestrel/api"},
+		{"print pods -n kestrel", 0, "api-1"},
+		{"forecast -n No/Such -f " + manifest, exitFailed, "not a valid namespace name"},
+		{"print pods -n No/Such", exitFailed, "not a valid namespace name"},
+	} {
+		for name, env := range map[string][]string{"with": with, "without": without} {
+			stdout, stderr, code, _ := runSelf(t, env, append(strings.Fields(c.command), "--source", dump, "--host-root", home)...)
+			if code != c.code || !strings.Contains(stdout+stderr, c.says) {
+				t.Errorf("%s, %s a kubeconfig: exit %d, want %d and %q:\n%s%s", c.command, name, code, c.code, c.says, stdout, stderr)
+			}
+		}
+	}
+}
