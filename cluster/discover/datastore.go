@@ -26,9 +26,8 @@ func (s *search) onNode() *Found {
 	case d == nil:
 	case d.Datastore == SQLite:
 		return s.kine(*d)
-	case d.Datastore == Dqlite:
-		s.problem(d.Name+" stores objects in dqlite, not in etcd", fixNone)
-		return nil
+	case d.Name == microK8s:
+		return s.microK8sEtcd()
 	case d.hasIdleEtcdCerts:
 		why := "this " + d.Name + " cluster has no embedded etcd on this node"
 		if d.Datastore == ExternalDatastore {

@@ -21,7 +21,6 @@ const (
 	UnknownDatastore  Datastore = ""
 	EmbeddedEtcd      Datastore = "etcd"
 	SQLite            Datastore = "SQLite"
-	Dqlite            Datastore = "dqlite"
 	ExternalDatastore Datastore = "external"
 )
 
@@ -194,16 +193,14 @@ func (s *search) k0s() Distribution {
 	return d
 }
 
-// MicroK8s has a kine socket too, but it is served by a fork that fathom has not been tested with.
 func microK8sRecord() Distribution {
-	const dir = "/var/snap/microk8s/current"
+	const dir = microK8sData
 	return Distribution{
-		Name:        "MicroK8s",
+		Name:        microK8s,
 		Unit:        "snap.microk8s.daemon-kubelite",
 		Program:     "kubelite",
 		Kubeconfigs: []string{dir + "/credentials/client.config"},
 		CA:          dir + "/certs/ca.crt",
-		Datastore:   Dqlite,
 
 		signs: []string{dir + "/var/kubernetes/backend"},
 	}
@@ -211,15 +208,18 @@ func microK8sRecord() Distribution {
 
 func openShiftRecord() Distribution {
 	const resources = "/etc/kubernetes/static-pod-resources"
-	const etcdCA = resources + "/etcd-certs/configmaps/etcd-all-bundles/server-ca-bundle.crt"
+	const bundles, peer = resources + "/etcd-certs/configmaps", resources + "/etcd-certs/secrets/etcd-all-certs/etcd-peer-*"
 	return Distribution{
 		Name:        "OpenShift",
 		Unit:        "kubelet",
 		Program:     "kubelet",
 		Kubeconfigs: []string{resources + "/kube-apiserver-certs/secrets/node-kubeconfigs/localhost.kubeconfig"},
 
-		signs:       []string{resources + "/kube-apiserver-certs", resources + "/etcd-certs"},
-		etcdClients: []pair{client(etcdCA, resources+"/etcd-certs/secrets/etcd-all-certs/etcd-peer-*")},
+		signs: []string{resources + "/kube-apiserver-certs", resources + "/etcd-certs"},
+		etcdClients: []pair{ // cluster-etcd-operator, pkg/etcdenvvar
+			client(bundles+"/etcd-all-bundles/server-ca-bundle.crt", peer),
+			client(bundles+"/etcd-serving-ca/ca-bundle.crt", peer), // up to 4.16
+		},
 	}
 }
 

@@ -30,6 +30,14 @@ type Rancher struct {
 // RancherDir holds the default data directories, "k3s" and "rke2".
 const RancherDir = "/var/lib/rancher/"
 
+// rke2EnvFiles are the last EnvironmentFile of rke2-server.service: from the RPM, from the tarball, and from the tarball
+// where /usr/local is read-only or a mount point (install.sh).
+var rke2EnvFiles = []string{
+	"/usr/lib/systemd/system/rke2-server.env",
+	"/usr/local/lib/systemd/system/rke2-server.env",
+	"/opt/rke2/lib/systemd/system/rke2-server.env",
+}
+
 // ReadRancher reads the configuration of a product, "k3s" or "rke2". Without one it returns the defaults.
 func ReadRancher(hostRoot, product string) Rancher {
 	s := &search{root: hostRoot}
@@ -74,14 +82,15 @@ func ReadRancher(hostRoot, product string) Rancher {
 
 // rancherSettings merges the environment, the configuration files and the unit's flags. Later ones win.
 func (s *search) rancherSettings(product string) (settings map[string]string, invalidFiles []string) {
-	unit := product
+	unit, besideUnit := product, []string(nil)
 	if product == "rke2" {
-		unit = "rke2-server"
+		unit, besideUnit = "rke2-server", rke2EnvFiles
 	}
+	envFiles := []string{"/etc/default/" + unit, "/etc/sysconfig/" + unit, "/etc/systemd/system/" + unit + ".service.env",
+		"/etc/rancher/" + product + "/" + unit + ".env"}
 
 	settings = map[string]string{}
-	for _, file := range s.readMatching("/etc/default/"+unit, "/etc/sysconfig/"+unit,
-		"/etc/systemd/system/"+unit+".service.env", "/etc/rancher/"+product+"/"+unit+".env") {
+	for _, file := range s.readMatching(append(envFiles, besideUnit...)...) {
 		for name, value := range parseEnv(file.text) {
 			if name, ok := strings.CutPrefix(name, strings.ToUpper(product)+"_"); ok {
 				settings[strings.ToLower(strings.ReplaceAll(name, "_", "-"))] = value

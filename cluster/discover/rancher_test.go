@@ -69,3 +69,16 @@ func TestEtcdIsFoundInTheDataDir(t *testing.T) {
 		t.Errorf("%+v, %+v, %v", found, missing, err)
 	}
 }
+
+func TestRKE2ReadsTheEnvironmentFileOfItsPackage(t *testing.T) {
+	for _, prefix := range []string{"usr", "usr/local", "opt/rke2"} {
+		root := rootWith(t, map[string]string{
+			"etc/default/rke2-server":                      "RKE2_CONFIG_FILE=/overridden.yaml",
+			prefix + "/lib/systemd/system/rke2-server.env": "HOME=/root\nRKE2_CONFIG_FILE=/opt/config.yaml",
+			"opt/config.yaml":                              "data-dir: /data",
+		})
+		if got := ReadRancher(root, "rke2").DataDir; got != "/data" {
+			t.Errorf("under /%s: %s, want /data", prefix, got)
+		}
+	}
+}
