@@ -19,6 +19,9 @@ import (
 	"fathom/watchers/feed"
 )
 
+// rereadKubeconfig is how often the list of contexts looks for changes.
+const rereadKubeconfig = 2 * time.Second
+
 // contextRow is a context of the kubeconfig.
 type contextRow struct{ cluster.ContextInfo }
 
@@ -42,7 +45,13 @@ func newContexts(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		return views.Unavailable(env, r, "the demo has no contexts: start fathom without --demo"), nil
 	}
 
-	return listContexts(env, r, env.Cluster.Options(), func(c cluster.ContextInfo) bool { return c.Current })
+	connected := env.Cluster.Identity().Context
+	return listContexts(env, r, env.Cluster.Options(), func(c cluster.ContextInfo) bool {
+		if connected == "" {
+			return c.Current
+		}
+		return c.Name == connected // whatever kubectl has made the current context since
+	})
 }
 
 func newMergedContexts(env *views.Env, r pane.Ref) (pane.Pane, error) {
@@ -55,7 +64,7 @@ func newMergedContexts(env *views.Env, r pane.Ref) (pane.Pane, error) {
 func listContexts(env *views.Env, r pane.Ref, options cluster.Options, isCurrent func(cluster.ContextInfo) bool) (p *list.Pane, err error) {
 	type R = *contextRow
 	p, err = list.New(env, r, list.Spec{
-		Name: "contexts", One: "context",
+		Name: "contexts", One: "context", Every: rereadKubeconfig,
 		Columns: []list.Column{
 			list.Styled("", "current", func(c R) (string, theme.Style) {
 				if c.Current {

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"k8s.io/client-go/tools/clientcmd"
+
 	"fathom/cluster"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
@@ -149,5 +151,49 @@ func TestContextByName(t *testing.T) {
 		if c.Carry(line, "") != nil {
 			t.Errorf(":%s opens no view", line)
 		}
+	}
+}
+
+func TestContextsFollowTheKubeconfig(t *testing.T) {
+	env := testenv.OfObjects(t, true, nil)
+	now := time.Now()
+	env.Now = func() time.Time { return now }
+
+	made, err := newContexts(env, pane.Ref{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := made.(*list.Pane)
+	p.Open()
+	defer p.Close()
+	testviews.CarryOut(p.Start())
+
+	file := *env.Cluster.Options().Flags.KubeConfig
+	config, err := clientcmd.LoadFromFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	connected := config.CurrentContext
+	config.Contexts["added"], config.CurrentContext = config.Contexts[connected], "added"
+	if err := clientcmd.WriteToFile(*config, file); err != nil {
+		t.Fatal(err)
+	}
+
+	if p.Follow() != nil {
+		t.Error("the file is read again without a pause")
+	}
+	now = now.Add(rereadKubeconfig)
+	read := p.Follow()
+	if p.Follow() != nil {
+		t.Error("a second read replaces one that has not ended")
+	}
+	testviews.CarryOut(read)
+
+	isCurrent := map[string]bool{}
+	for _, row := range p.Shown.All() {
+		isCurrent[row.GetName()] = row.(*contextRow).Current
+	}
+	if want := map[string]bool{connected: true, "added": false}; !reflect.DeepEqual(isCurrent, want) {
+		t.Errorf("the contexts are %v, want %v", isCurrent, want)
 	}
 }

@@ -41,7 +41,9 @@ type Spec struct {
 	Rows func(feed.Query) *feed.Feed
 	// Read reads the rows of a list that is read on request. It replaces Rows. beside is data that the pane shows next to the rows.
 	Read func(context.Context) (rows []feed.Row, beside any, err error)
-	Ages bool // the rows are soon out of date, so the frame says how old they are
+	// Every, if not zero, is the pause after which Read is repeated. It is for local files, which cannot be watched.
+	Every time.Duration
+	Ages  bool // the rows are soon out of date, so the frame says how old they are
 	// Usage says how to use the view if it was opened without the words that it needs. There are no rows then. It is empty otherwise.
 	Usage string
 	// None is what the pane says if there are no rows. If it is empty, that is "none found".
@@ -82,6 +84,8 @@ type Pane struct {
 	Env      *views.Env
 	reads    views.Reads
 	retry    views.Retry
+	reading  bool      // a read has begun and not ended
+	repeatAt time.Time // see Spec.Every
 
 	feed   *feed.Feed
 	Shown  *feed.Snapshot     // the rows on screen
@@ -190,6 +194,7 @@ func (p *Pane) Reopen() {
 // Close implements Pane.
 func (p *Pane) Close() {
 	p.reads.Stop()
+	p.reading = false
 	if p.feed != nil {
 		p.chosen = true
 		p.feed.Close()
@@ -278,6 +283,7 @@ func (p *Pane) Refresh() tea.Cmd {
 	if p.decl.Read == nil || p.decl.Usage != "" {
 		return nil
 	}
+	p.reading = true
 	late := func(err error) tea.Msg { return listRead{err: err} }
 	return p.Env.Go(views.Job{What: "reading " + p.name(), For: p, Reads: &p.reads, Late: late}, func(ctx context.Context) tea.Msg {
 		ctx, ledger := coverage.Track(ctx)
@@ -286,12 +292,17 @@ func (p *Pane) Refresh() tea.Cmd {
 	})
 }
 
-// Follow implements Follower. What was read once is read again if that failed.
+// Follow implements Follower. What was read once is read again if that failed, or if [Spec.Every] has passed.
 func (p *Pane) Follow() tea.Cmd {
-	if p.decl.Read == nil || !p.retry.Due(p.Env.Now()) {
+	if p.decl.Read == nil {
 		return nil
 	}
-	return p.Refresh()
+
+	now := p.Env.Now()
+	if repeats := p.decl.Every > 0 && !p.reading && !now.Before(p.repeatAt); repeats || p.retry.Due(now) {
+		return p.Refresh()
+	}
+	return nil
 }
 
 // listRead is the message with the result of a read.
@@ -311,7 +322,7 @@ func (p *Pane) Update(msg any) tea.Cmd {
 	if !ok {
 		return nil
 	}
-	p.err = m.err
+	p.err, p.reading, p.repeatAt = m.err, false, p.Env.Now().Add(p.decl.Every)
 	if _, final := errors.AsType[views.Final](m.err); m.err != nil && !final {
 		p.board.Mark(views.ReadState(p.at, m.err))
 	} else {
