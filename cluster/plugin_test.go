@@ -157,7 +157,7 @@ func TestPluginErrors(t *testing.T) {
 	for name, tc := range map[string]struct{ script, want string }{
 		"fails":       {`printf 'first\n\033[2Jexpired\n' >&2; exit 3`, "sh failed (exit status 3); stderr: ␛[2Jexpired"},
 		"says a key":  {`printf -- '-----BEGIN PRIVATE KEY-----\nSECRETabc\nSECRETdef\n' >&2; exit 3`, "stderr: -----BEGIN PRIVATE KEY-----<masked, "},
-		"no JSON":     {`echo SECRET`, "invalid output: not an ExecCredential JSON"},
+		"no JSON":     {`echo SECRET`, "invalid output: not an ExecCredential in JSON or YAML"},
 		"no token":    {`echo '{"kind":"ExecCredential","apiVersion":"client.authentication.k8s.io/v1","status":{}}'`, "neither a token nor a certificate"},
 		"old version": {`echo '{"kind":"ExecCredential","apiVersion":"client.authentication.k8s.io/v1beta1","status":{"token":"SECRET"}}'`, "apiVersion is"},
 		"too long":    {`head -c 3000000 /dev/zero`, "invalid output"},

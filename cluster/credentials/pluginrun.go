@@ -3,7 +3,6 @@ package credentials
 import (
 	"bytes"
 	"context"
-	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -199,35 +198,6 @@ func wasInterrupted(err error) bool {
 
 	status, _ := exit.Sys().(syscall.WaitStatus)
 	return status.Signaled() && status.Signal() == syscall.SIGINT || exit.ExitCode() == 128+int(syscall.SIGINT)
-}
-
-// parseCredentials parses a plugin's output. Its errors do not quote the output, which contains secrets.
-func parseCredentials(answer []byte, version string) (*pluginCreds, error) {
-	var a clientauthentication.ExecCredential
-	if json.Unmarshal(answer, &a) != nil {
-		return nil, errors.New("not an ExecCredential JSON object")
-	}
-	switch s := a.Status; {
-	case a.Kind != "ExecCredential" || a.APIVersion != version:
-		return nil, fmt.Errorf("apiVersion is %.60q, but the kubeconfig specifies %s", a.APIVersion, version)
-	case s == nil || s.Token == "" && s.ClientCertificateData == "" && s.ClientKeyData == "":
-		return nil, errors.New("neither a token nor a certificate is set")
-	case (s.ClientCertificateData == "") != (s.ClientKeyData == ""):
-		return nil, errors.New("clientCertificateData and clientKeyData must both be set")
-	}
-	c := &pluginCreds{token: a.Status.Token}
-	if t := a.Status.ExpirationTimestamp; t != nil {
-		c.expires = t.Time
-	}
-	if a.Status.ClientCertificateData != "" {
-		c.certPEM, c.key = []byte(a.Status.ClientCertificateData), []byte(a.Status.ClientKeyData)
-		pair, err := tls.X509KeyPair(c.certPEM, c.key)
-		if err != nil {
-			return nil, errors.New("certificate and key are invalid or do not match")
-		}
-		c.cert = &pair
-	}
-	return c, nil
 }
 
 // waiting says what a request is waiting for.
