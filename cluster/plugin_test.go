@@ -148,7 +148,7 @@ func TestPluginCertificate(t *testing.T) {
 	}
 }
 
-// Errors quote the plugin's last line without escape sequences, but not its output with the credentials.
+// Errors quote a line of the plugin without escape sequences, but not its output with the credentials.
 func TestPluginErrors(t *testing.T) {
 	var token atomic.Value
 	token.Store("t1")

@@ -205,7 +205,7 @@ func (r *pluginRun) waiting() string {
 	if blocker := r.blocker.Load(); blocker != nil {
 		return "is " + queuedBehind(blocker)
 	}
-	return fmt.Sprintf("has not responded for %v%s", time.Since(r.began).Round(100*time.Millisecond), r.said.quote())
+	return fmt.Sprintf("has not responded for %v%s", time.Since(r.began).Round(100*time.Millisecond), r.said.quoteLast())
 }
 
 // said collects what a plugin writes to standard error. It keeps everything, because only the whole text shows what is
@@ -218,7 +218,7 @@ type said struct {
 	changed atomic.Bool // since the prompt was last updated
 }
 
-// maxSaid is how much is kept, in bytes. The last maxLogged bytes are written to the log, and the last line, up to
+// maxSaid is how much is kept, in bytes. The last maxLogged bytes are written to the log, and one line, up to
 // maxQuote, is quoted in errors.
 const (
 	maxSaid   = 256 << 10
@@ -259,16 +259,6 @@ func (s *said) all() string {
 		}
 	}
 	return b.String()
-}
-
-// quote returns the last line, to be appended to an error.
-func (s *said) quote() string {
-	text := s.masked()
-	last := strings.TrimSpace(text[strings.LastIndexByte(text, '\n')+1:])
-	if last == "" {
-		return ""
-	}
-	return "; stderr: " + safe.String(last[:min(len(last), maxQuote)]).String()
 }
 
 // pluginAnswer is a buffer that accepts no more than max bytes.
