@@ -146,6 +146,13 @@ func (c *Cluster) AwaitLogin(ctx context.Context) error {
 	return c.kube.login.Await(ctx)
 }
 
+// PassOnLoginMessages is for commands; see [credentials.Provider.PassOnMessages].
+func (c *Cluster) PassOnLoginMessages(w io.Writer) {
+	if c.HasPlugin() {
+		c.kube.login.PassOnMessages(w)
+	}
+}
+
 func (k *Kube) close() {
 	if k.login != nil {
 		k.login.Close()

@@ -294,7 +294,7 @@ func TestPromptKeepsDeviceCodes(t *testing.T) {
 		var s said
 		fmt.Fprint(&s, text)
 
-		if got := s.prompt(); !strings.Contains(got, "WDJB-MJHT") || len(got) > maxPrompt+len("…") {
+		if got := promptOf(s.masked()); !strings.Contains(got, "WDJB-MJHT") || len(got) > maxPrompt+len("…") {
 			t.Errorf("prompt %q", got)
 		}
 	}

@@ -53,8 +53,8 @@ func (r *pluginRun) promptSuffix() string {
 	return ""
 }
 
-// followPrompt keeps r.prompt up to date until stop is called. Masking is too slow for the UI goroutine, and doing it
-// for every write would slow down the plugin.
+// followPrompt keeps r.prompt and r.relay up to date until stop is called. Masking is too slow for the UI goroutine, and
+// doing it for every write would slow down the plugin.
 func (r *pluginRun) followPrompt(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 
@@ -63,6 +63,7 @@ func (r *pluginRun) followPrompt(ctx context.Context) (stop func()) {
 		ticker := time.NewTicker(promptInterval)
 		defer ticker.Stop()
 
+		var text string
 		for {
 			select {
 			case <-ctx.Done():
@@ -70,21 +71,27 @@ func (r *pluginRun) followPrompt(ctx context.Context) (stop func()) {
 			case <-ticker.C:
 			}
 
-			if r.said.changed.Swap(false) {
-				r.prompt.Store(new(r.said.prompt()))
+			if !r.said.changed.Swap(false) {
+				r.relay.pass(text)
+				continue
 			}
+
+			text = r.said.masked()
+			r.prompt.Store(new(promptOf(text)))
+			r.relay.pass(withoutLastLine(text)) // the part of a secret that has arrived may not look like one
 		}
 	})
 
 	return func() {
 		cancel()
 		follower.Wait()
+		r.relay.pass(r.said.masked())
 	}
 }
 
-// prompt returns the end of the text as one line. The URL and the device code are often on different lines.
-func (s *said) prompt() string {
-	text := strings.Join(strings.Fields(s.masked()), " ")
+// promptOf returns the end of a masked text as one line. The URL and the device code are often on different lines.
+func promptOf(masked string) string {
+	text := strings.Join(strings.Fields(masked), " ")
 	if len(text) > maxPrompt {
 		text = "…" + strings.ToValidUTF8(text[len(text)-maxPrompt:], "")
 	}

@@ -63,6 +63,8 @@ type Provider struct {
 	failed error         // why the last run failed
 	pause  time.Duration // how long to wait after the last failure
 	retry  time.Time     // no run starts before
+
+	messages io.Writer // see PassOnMessages; may be nil
 }
 
 // pluginCreds are the credentials from one run of the plugin.
@@ -298,6 +300,7 @@ func (p *Provider) get(ctx context.Context) (*pluginCreds, error) {
 func (p *Provider) start(on *Terminal, replaced *pluginRun) *pluginRun {
 	ctx, cancel := context.WithCancelCause(p.ctx)
 	r := &pluginRun{conf: p.conf, info: p.info, terminal: on, cancel: cancel, done: make(chan struct{}), began: time.Now()}
+	r.relay.to = p.messages
 	p.run = r
 	if p.ctx.Err() != nil {
 		r.err = &PluginError{Plugin: r.name(), Why: "was not started: fathom is shutting down"}

@@ -33,6 +33,7 @@ type pluginRun struct {
 	info  string // see clusterInfo
 	began time.Time
 	said  said          // from its standard error
+	relay relay         // of said
 	done  chan struct{} // closed when got and err are set
 	got   *pluginCreds
 	err   error

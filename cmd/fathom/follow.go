@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"fathom/analysis/rollout"
+	"fathom/cluster"
 	"fathom/cmd/fathom/app"
 	"fathom/internal/run"
 	"fathom/theme"
@@ -99,6 +100,10 @@ func (o followFlags) follow(ctx context.Context, f *flags, wanted wantedTargets)
 
 	inTime, stop := context.WithTimeout(ctx, o.timeout)
 	defer stop()
+
+	if err := c.AwaitLogin(inTime); err != nil { // without a terminal, the plugin has not run yet
+		return errors.New(cluster.Explain(err))
+	}
 
 	// As in kubectl, a name is in one namespace, whatever the configuration's all-namespaces says.
 	namespace := cmp.Or(c.Identity().Namespace, "default")

@@ -33,6 +33,10 @@ func logInForCommand(ctx context.Context, clusters ...*cluster.Cluster) error {
 		return nil
 	}
 
+	for _, c := range clusters {
+		c.PassOnLoginMessages(os.Stderr) // also when the credentials expire later
+	}
+
 	defer stall.Exclude(ctx)()
 	failures := make([]error, len(clusters))
 

@@ -185,7 +185,7 @@ func TestCommandsNameAnExpiredLogin(t *testing.T) {
 	t.Parallel()
 	s := newLoginSetup(t, "IfAvailable", askingPlugin)
 
-	for _, command := range []string{"print pods", "print configmaps", "print cm --timeout 2s", "print cm @eu,us", "doctor"} {
+	for _, command := range []string{"print pods", "print configmaps", "print cm --timeout 2s", "print cm @eu,us", "doctor", "follow deployment/web"} {
 		stdout, stderr, code, _ := runSelf(t, s.env, append(strings.Fields(command), "--no-etcd")...)
 		said := stdout + stderr
 

@@ -110,7 +110,9 @@ func TestPluginThatFails(t *testing.T) {
 	if n := len(runs()); n < 1 || n > 2 {
 		t.Errorf("the plugin was run %d times in 4 s", n)
 	}
-	if code == 0 || strings.ContainsAny(errs, "\x1b\x07") || strings.Count(errs, "no ticket") != 1 {
+	passedOn, message, _ := strings.Cut(errs, "fathom: ")
+	saysItOnce := strings.Count(passedOn, "no ticket") == len(runs()) && strings.Count(message, "no ticket") == 1
+	if code == 0 || strings.ContainsAny(errs, "\x1b\x07") || !saysItOnce {
 		t.Errorf("exit %d, and on the terminal: %q", code, errs)
 	}
 	log, err := os.ReadFile(filepath.Join(filepath.Dir(env[len(env)-1][len("KUBECONFIG="):]), "fathom", "fathom.log"))
