@@ -52,6 +52,7 @@ type kubeSource struct {
 	cert     ClientCertificate
 	explicit bool
 	others   []string // names of the other contexts
+	files    []string // all that are merged, also those that do not exist
 }
 
 func (k *kubeSource) where() string {
@@ -149,6 +150,7 @@ func fromLoader(flags *genericclioptions.ConfigFlags) (*kubeSource, error) {
 	}
 	src := &kubeSource{config: cfg, identity: id, route: RouteOf(&raw, name), others: slices.Sorted(maps.Keys(raw.Contexts))}
 	src.others = slices.DeleteFunc(src.others, func(other string) bool { return other == name })
+	src.files = loader.ConfigAccess().GetLoadingPrecedence()
 	src.cert, err = clientCertificate(cfg)
 	if err != nil {
 		return nil, &kubeProblem{why: src.where() + ": " + mask.OneLine(err.Error()), fix: "fix the kubeconfig, or pass a different --kubeconfig or --context"}

@@ -61,6 +61,7 @@ func (c *Cluster) openKube() error {
 		}
 		if c.kube.login != nil {
 			c.kube.login.Reload = func() (*rest.Config, error) { return c.reread(k.config.Host) }
+			c.kube.login.WatchKubeconfig(k.files)
 			c.kube.login.Gate = c.opt.Logins
 			c.kube.login.Context = k.identity.Context
 		}

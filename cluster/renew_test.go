@@ -115,3 +115,20 @@ func TestRenewedKubeconfig(t *testing.T) {
 	c.Renew()
 	want(http.StatusOK)
 }
+
+func TestChangedKubeconfigEndsThePauseOfAPlugin(t *testing.T) {
+	var token atomic.Value
+	token.Store("t1")
+	ca := newAuthority(t)
+	server := tokenServer(ca, &token)
+
+	c, _ := pluginCluster(t, ca, server.URL, "exit 1")
+	if _, err := livez(t, c.Kube().HTTP(), server.URL); err == nil {
+		t.Fatal("the plugin has not failed")
+	}
+
+	cfg := ca.kubeconfig(server.URL)
+	cfg.AuthInfos["admin"] = &clientcmdapi.AuthInfo{Token: "t1"}
+	rewrite(t, c.Options(), cfg)
+	wantStatus(t, c.Kube(), http.StatusOK)
+}

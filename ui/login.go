@@ -38,6 +38,13 @@ func (m *Model) logsIn(key string) bool {
 	return b.Intent == refreshIntent && !isText && m.source().Identity().NeedsLogin
 }
 
+// noteKey lets paused logins resume. The key that logs in on the terminal would otherwise open two logins.
+func (m *Model) noteKey(key string) {
+	if m.o.OnKey != nil && !m.logsIn(key) {
+		m.o.OnKey()
+	}
+}
+
 // loggedIn does not refresh the source, which would run a plugin again that the user has just cancelled.
 func (m *Model) loggedIn(msg pane.LoggedInMsg) tea.Cmd {
 	if msg.Err != nil {

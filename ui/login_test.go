@@ -69,3 +69,15 @@ func TestLoginKeyWorksAsSoonAsTheScreenIsBack(t *testing.T) {
 		t.Errorf("%d logins after the first one's late outcome, want 2", source.logins)
 	}
 }
+
+func TestOtherKeysResumePausedLogins(t *testing.T) {
+	s := newScreen(t, 80, 24, theme.Options{})
+	s.shared.Opener = &expiredSource{fakeSource: s.shared.Opener.(*fakeSource)}
+	keys := 0
+	s.o.OnKey = func() { keys++ }
+
+	s.press("j", "ctrl+r")
+	if keys != 1 {
+		t.Errorf("%d keys were reported, want only j", keys)
+	}
+}

@@ -36,6 +36,7 @@ type Options struct {
 	Mouse     bool
 	Recover   func(where string, v any) // called when a pane has panicked; the screen ends afterwards
 	Suspend   func() error              // stops the process, as the shell's job control does
+	OnKey     func()                    // says that the user is present; it must not block, and may be nil
 	Sessions  *pane.Sessions            // what runs in the background; nil if nobody else needs to know
 	Memory    *remember.Memory          // the user's settings; if nil, they are kept as long as the model lives
 	Home      pane.Ref                  // where Esc leads from the first view; the zero Ref if nowhere
@@ -239,6 +240,7 @@ func (m *Model) update(from binding, msg tea.Msg) tea.Cmd {
 	case tea.WindowSizeMsg:
 		m.w, m.h = msg.Width, msg.Height
 	case tea.KeyPressMsg:
+		m.noteKey(msg.String())
 		return m.await(m.staying(msg))
 	case tea.PasteMsg:
 		if m.small() {

@@ -7,9 +7,11 @@ import (
 	"os/exec"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+	"k8s.io/utils/ptr"
 
 	"fathom/internal/safe"
 )
@@ -25,6 +27,34 @@ const maxParallelRuns = 3
 type Gate struct {
 	mu     sync.Mutex
 	queues map[string]*commandQueue // by the command's path
+	keyAt  atomic.Pointer[time.Time]
+}
+
+// NoteKey tells the providers of this gate that the user has pressed a key, which ends a long pause after failed logins.
+// It never blocks.
+func (g *Gate) NoteKey() { g.keyAt.Store(new(time.Now())) }
+
+// lastKey returns the zero time for a nil gate.
+func (g *Gate) lastKey() time.Time {
+	if g == nil {
+		return time.Time{}
+	}
+	return ptr.Deref(g.keyAt.Load(), time.Time{})
+}
+
+// forget ends the pause of an invocation that has succeeded on the terminal, past the gate, which may be nil.
+func (g *Gate) forget(conf *clientcmdapi.ExecConfig) {
+	if g == nil {
+		return
+	}
+
+	path := commandPath(conf.Command)
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	if queue := g.queues[path]; queue != nil {
+		delete(queue.failures, invocationOf(conf))
+	}
 }
 
 // commandQueue has the runs of one command. It is guarded by the gate's lock.
@@ -54,10 +84,9 @@ type ticket struct {
 
 // failure is the last failure of an invocation.
 type failure struct {
+	backoff
 	context    safe.Text
 	why        string
-	at         time.Time
-	pause      time.Duration
 	heldOthers bool // another context has been refused because of it
 
 	// A plugin that is told the cluster may fail for one alone, so others are held only after a second one has failed.
@@ -159,11 +188,12 @@ func (q *commandQueue) recordSuccess(t *ticket) {
 }
 
 func (q *commandQueue) recordFailure(t *ticket, why string) {
-	failed := &failure{context: t.run.context, why: why, at: time.Now(), pause: FirstPause, info: t.run.info}
-	if last := q.failures[t.invocation]; last != nil && last.at.After(t.run.renewedAt) {
-		failed.pause = min(2*last.pause, lastPause)
+	failed := &failure{context: t.run.context, why: why, info: t.run.info}
+	if last := q.failures[t.invocation]; last != nil && last.failedAt.After(t.run.renewedAt) {
+		failed.backoff = last.backoff
 		failed.general = last.general || last.info != failed.info
 	}
+	failed.fail(t.run.began, t.run.kubeconfig)
 	q.failures[t.invocation] = failed
 
 	for _, waiter := range q.waiting { // the login may be gone, so they run one at a time again
@@ -208,15 +238,15 @@ func (q *commandQueue) mayStart(t *ticket) bool {
 
 // holds reports whether the failure keeps a run from starting.
 func (f *failure) holds(run *pluginRun) bool {
-	if run.renewedAt.After(f.at) || !f.general && run.info != f.info {
+	if run.renewedAt.After(f.failedAt) || !f.general && run.info != f.info {
 		return false
 	}
 
-	pause := f.pause
+	until := f.until(run.lastKey)
 	if f.heldOthers && run.context == f.context {
-		pause += FirstPause // the others go first, in case the plugin fails only for this cluster
+		until = until.Add(FirstPause) // the others go first, in case the plugin fails only for this cluster
 	}
-	return time.Since(f.at) < pause
+	return time.Now().Before(until)
 }
 
 func (f *failure) refuse(run *pluginRun) error {

@@ -273,7 +273,7 @@ func TestHeldContextGoesFirstAfterThePause(t *testing.T) {
 	failing := &pluginRun{context: safe.Lit("failing")}
 	held := &pluginRun{context: safe.Lit("held")}
 
-	last := &failure{context: failing.context, at: time.Now().Add(-FirstPause), pause: FirstPause}
+	last := &failure{context: failing.context, backoff: backoff{failures: 1, failedAt: time.Now().Add(-FirstPause)}}
 	if last.holds(failing) {
 		t.Error("a context on its own is held for longer than the pause")
 	}

@@ -61,10 +61,12 @@ type Provider struct {
 	cur    *pluginCreds
 	run    *pluginRun    // the current run, if any
 	failed error         // why the last run failed
-	pause  time.Duration // how long to wait after the last failure
+	logins backoff       // of failed runs, and of credentials that the API server has never accepted
+	pause  time.Duration // the last one of back
 	retry  time.Time     // no run starts before
 
-	messages io.Writer // see PassOnMessages; may be nil
+	kubeconfig fileStamp // when a change was last noticed
+	messages   io.Writer // see PassOnMessages; may be nil
 }
 
 // pluginCreds are the credentials from one run of the plugin.
@@ -80,12 +82,8 @@ type pluginCreds struct {
 // expired reports whether the credentials have expired according to the plugin.
 func (c *pluginCreds) expired() bool { return !c.expires.IsZero() && !time.Now().Before(c.expires) }
 
-// How long to wait after a plugin has failed. The first pause is long enough to read the error, and the last short
-// enough to notice soon that the VPN is back.
-const (
-	FirstPause = 5 * time.Second
-	lastPause  = time.Minute
-)
+// lastPause limits the pauses of [Provider.back].
+const lastPause = time.Minute
 
 // PluginError says why the credential plugin returned no credentials. Its text contains output of the plugin, and is
 // untrusted.
@@ -211,7 +209,7 @@ func (p *Provider) reread() {
 	}
 	p.conf, p.info, p.run, p.failed = fresh.conf, fresh.info, nil, nil
 	p.hasPlugin.Store(p.conf != nil)
-	p.pause, p.retry = 0, time.Time{} // they were for the old credentials
+	p.endPause() // it was for the old credentials
 	p.replace(fresh.cur)
 }
 
@@ -252,7 +250,8 @@ func (p *Provider) Close() {
 // applyRenewal carries out a pending [Provider.Renew]. The caller holds the lock.
 func (p *Provider) applyRenewal() {
 	if p.renewed.Swap(false) {
-		p.again, p.pause, p.retry = true, 0, time.Time{}
+		p.again = true
+		p.endPause()
 	}
 	if p.again {
 		p.reread()
@@ -263,6 +262,7 @@ func (p *Provider) applyRenewal() {
 // ctx allows. Unless it returns an error, the credentials are not nil.
 func (p *Provider) get(ctx context.Context) (*pluginCreds, error) {
 	p.mu.Lock()
+	p.noticeKubeconfig()
 	p.applyRenewal()
 	if err := p.checkIDToken(); err != nil {
 		p.mu.Unlock()
@@ -273,7 +273,7 @@ func (p *Provider) get(ctx context.Context) (*pluginCreds, error) {
 		p.mu.Unlock()
 		return c, nil
 	}
-	if p.run == nil && now.Before(p.retry) && (p.failed != nil || p.cur != nil) {
+	if p.run == nil && now.Before(p.nextRun()) && (p.failed != nil || p.cur != nil) {
 		defer p.mu.Unlock()
 		if p.failed == nil { // the last credentials were refused or had expired, but let the API server decide
 			return p.cur, nil
@@ -319,6 +319,7 @@ func (p *Provider) start(on *Terminal, replaced *pluginRun) *pluginRun {
 
 	r.context = safe.String(p.Context)
 	r.shownName = safe.String(r.name())
+	r.lastKey, r.kubeconfig = p.Gate.lastKey(), p.kubeconfig
 	if at := p.renewedAt.Load(); at != nil {
 		r.renewedAt = *at
 	}
@@ -349,11 +350,12 @@ func (p *Provider) start(on *Terminal, replaced *pluginRun) *pluginRun {
 			return
 		}
 		if r.err != nil {
-			p.back()
+			p.logins.fail(r.began, p.kubeconfig)
 			return
 		}
 		if on != nil {
-			p.pause, p.retry = 0, time.Time{}
+			p.endPause()
+			p.Gate.forget(r.conf)
 		}
 		if r.got.expired() { // the clocks differ, or the plugin has a stale cache; it would return the same again
 			p.back()
@@ -364,7 +366,19 @@ func (p *Provider) start(on *Terminal, replaced *pluginRun) *pluginRun {
 	return r
 }
 
-// back postpones the next run. The caller holds the lock.
+// nextRun returns when the plugin may run again. The caller holds the lock.
+func (p *Provider) nextRun() time.Time {
+	if until := p.logins.until(p.Gate.lastKey()); until.After(p.retry) {
+		return until
+	}
+	return p.retry
+}
+
+// endPause forgets all failures. The caller holds the lock.
+func (p *Provider) endPause() { p.logins, p.pause, p.retry = backoff{}, 0, time.Time{} }
+
+// back postpones what is no failed login: rereading a rejected token from the kubeconfig, or replacing credentials that
+// had already expired when they arrived. The caller holds the lock.
 func (p *Provider) back() {
 	p.pause = min(max(2*p.pause, FirstPause), lastPause)
 	p.retry = time.Now().Add(p.pause)
@@ -379,7 +393,9 @@ func (p *Provider) answered(c *pluginCreds, denied bool) {
 	switch {
 	case c != p.cur || c.denied:
 	case !denied:
-		c.taken = true
+		if !c.taken {
+			c.taken, p.logins = true, backoff{}
+		}
 		if !c.expired() {
 			p.pause = 0
 		}
@@ -390,8 +406,8 @@ func (p *Provider) answered(c *pluginCreds, denied bool) {
 		}
 	default:
 		c.denied = true
-		if !c.taken && !time.Now().Before(p.retry) {
-			p.back()
+		if !c.taken {
+			p.logins.fail(time.Now(), p.kubeconfig)
 		}
 	}
 }

@@ -38,11 +38,13 @@ type pluginRun struct {
 	got   *pluginCreds
 	err   error
 
-	terminal  *Terminal // nil for a silent run
-	cancel    context.CancelCauseFunc
-	context   safe.Text // the kubeconfig context that it runs for
-	shownName safe.Text // the plugin's name, masked in advance
-	renewedAt time.Time // failures before this time do not hold it at the gate
+	terminal   *Terminal // nil for a silent run
+	cancel     context.CancelCauseFunc
+	context    safe.Text // the kubeconfig context that it runs for
+	shownName  safe.Text // the plugin's name, masked in advance
+	renewedAt  time.Time // failures before this time do not hold it at the gate
+	lastKey    time.Time // see Gate.NoteKey
+	kubeconfig fileStamp
 
 	superseded atomic.Bool               // its requests wait for another run instead
 	blocker    atomic.Pointer[pluginRun] // the run that it waits for at the gate, if any

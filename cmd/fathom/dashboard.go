@@ -312,7 +312,7 @@ func (all *sources) newModel(ctx context.Context, from opening, prof *profiles) 
 	m := ui.New(ui.Options{
 		Source: shown, Sessions: &all.sessions, Start: start, Home: home, Begin: begin,
 		Keys: f.config.keyMap, Theme: env.Theme, Tick: app.Tick(os.Getenv), Mouse: f.mouse,
-		Recover: s.CrashHere, Suspend: s.Suspend,
+		Recover: s.CrashHere, Suspend: s.Suspend, OnKey: f.logins.NoteKey,
 	})
 
 	if text := f.config.greeting(f.config.k9sIn(env.Cluster.Identity())); !text.IsEmpty() && !env.IsDemo() {
