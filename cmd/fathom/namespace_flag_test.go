@@ -15,16 +15,17 @@ func TestNamespaceFlagNeedsNoKubeconfig(t *testing.T) {
 	without := []string{"HOME=" + home}
 	with := append(slices.Clone(without), "KUBECONFIG="+testapi.Kubeconfig(t, t.TempDir(), "c", startConfigMapServer(t, refuseNothing).URL, "{}"))
 
-	// The Service names no namespace, and its new selector misses the pods of kestrel/api.
-	dump, manifest := filepath.Join("testdata", "namespace", "dump.yaml"), filepath.Join("testdata", "namespace", "service.yaml")
+	// The Service names no namespace, and its new selector misses the pods of the sample's store/cart.
+	dump, manifest := filepath.Join("demo", "sample.tar.gz"), filepath.Join(home, "service.yaml")
+	writeTestFile(t, manifest, "{apiVersion: v1, kind: Service, metadata: {name: cart}, spec: {selector: {app: typo}, ports: [{port: 80}]}}")
 
 	for _, c := range []struct {
 		command string
 		code    int
 		says    string
 	}{
-		{"forecast -n kestrel --fail-on warning -f " + manifest, 3, "kestrel/api"},
-		{"print pods -n kestrel", 0, "api-1"},
+		{"forecast -n store --fail-on warning -f " + manifest, 3, "Service store/cart"},
+		{"print pods -n store", 0, "cart-"},
 		{"forecast -n No/Such -f " + manifest, exitFailed, "not a valid namespace name"},
 		{"print pods -n No/Such", exitFailed, "not a valid namespace name"},
 	} {
