@@ -116,14 +116,14 @@ func checkWritesFollowConfirmations(t *testing.T, eu, us *testcluster.Cluster) {
 	x := openTwins(t, eu, us)
 	x.checkNamesakeIsSpared(t, eu)
 
-	keys := []string{"j", "j", "j", "k", "Space", "G", "NPage", "PPage", "O", "S-Right", "N"}
+	keys := []string{"j", "j", "j", "k", "Space j", "G", "NPage", "PPage", "O", "S-Right", "N"}
 	random := rand.New(rand.NewPCG(1, 2))
 	named := map[string]int{}
 
 	for round := 0; round < 12 || len(named) < 3; round++ {
 		pressed := []string{`C-\`, "G", "g"}
 		for range 1 + random.IntN(8) {
-			pressed = append(pressed, keys[random.IntN(len(keys))])
+			pressed = append(pressed, strings.Fields(keys[random.IntN(len(keys))])...)
 		}
 		x.Keys(pressed...)
 

@@ -135,7 +135,7 @@ func (m *fleetMasher) confirmAction() {
 		return
 	}
 
-	moves := []string{"j", "j", "j", "k", " ", "G", "g", "N", "A"}
+	moves := []string{"j", "j", "j", "k", " j", "G", "g", "N", "A"}
 	for range m.rng.IntN(8) {
 		m.send(moves[m.rng.IntN(len(moves))])
 	}
