@@ -24,7 +24,8 @@ func (s *said) quote() string {
 			continue
 		}
 
-		if line = strings.TrimSpace(line); strings.HasSuffix(line, ":") && i+1 < len(lines) {
+		line = strings.TrimSpace(line)
+		if strings.HasSuffix(line, ":") && i+1 < len(lines) {
 			line += " " + strings.TrimSpace(lines[i+1])
 		}
 		return quoted(line)

@@ -37,7 +37,8 @@ func (r *relay) pass(text string) {
 
 	var out strings.Builder
 	for line := range strings.Lines(text[len(known):]) {
-		if line = strings.TrimRight(line, "\r\n"); line != "" {
+		line = strings.TrimRight(line, "\r\n")
+		if line != "" {
 			fmt.Fprintln(&out, safe.String(line))
 		}
 	}

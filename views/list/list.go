@@ -299,7 +299,8 @@ func (p *Pane) Follow() tea.Cmd {
 	}
 
 	now := p.Env.Now()
-	if repeats := p.decl.Every > 0 && !p.reading && !now.Before(p.repeatAt); repeats || p.retry.Due(now) {
+	repeats := p.decl.Every > 0 && !p.reading && !now.Before(p.repeatAt)
+	if repeats || p.retry.Due(now) {
 		return p.Refresh()
 	}
 	return nil
