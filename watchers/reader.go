@@ -15,6 +15,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/coverage"
+	"fathom/internal/mask"
 	"fathom/watchers/encoded"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
@@ -182,6 +183,7 @@ func (h *Hub) Object(ctx context.Context, gvr schema.GroupVersionResource, names
 		return nil, err
 	}
 
+	mask.Learn(ctx, o.Object)
 	return o, nil
 }
 

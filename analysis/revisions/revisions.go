@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/internal/diff/changes"
+	"fathom/internal/mask"
 	"fathom/watchers"
 )
 
@@ -37,8 +38,8 @@ type Revision struct {
 	In          Object // the ReplicaSet or ControllerRevision that keeps it
 }
 
-// Cause returns why the revision was made, if somebody has said so.
-func (r Revision) Cause() string { return r.Annotations[changes.Cause] }
+// Cause returns why the revision was made, if somebody has said so. It is masked: kubectl --record stores a command line.
+func (r Revision) Cause() string { return mask.Text(r.Annotations[changes.Cause]) }
 
 // KeptIn returns the kind of object in which a controller keeps earlier pod templates.
 func KeptIn(workload *unstructured.Unstructured) string {
@@ -56,6 +57,7 @@ func Read(ctx context.Context, reader watchers.Reader, workload *unstructured.Un
 	query := watchers.Query{GVR: in.GVR, Namespace: in.Namespace, Labels: labels.Set(own).String()}
 	err = reader.List(ctx, query, watchers.AsObjects(func(o *unstructured.Unstructured) {
 		if r := RevisionIn(in.Kind, o); r.Template != nil && metav1.IsControlledBy(o, workload) {
+			mask.Learn(ctx, o.Object) // a log may repeat an earlier password
 			all = append(all, r)
 		}
 	})).Err

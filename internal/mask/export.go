@@ -7,14 +7,15 @@ import (
 	"sync"
 )
 
-// Exporter masks the objects and logs of one file that is handed to others. Beyond the rules for screens, it masks
-// hashes, copies of known secrets, values that are only likely to be secret, and binary data.
+// Exporter masks the objects and logs of one file that is handed to others. Beyond what a [Masker] does, it masks
+// hashes, values that are only likely to be secret, and binary data.
 //
 // Pass all Secrets to [Exporter.LearnSecret] before masking anything. The methods that mask may run concurrently
-// with each other, but not with those that learn.
+// with each other, but not with those that learn, except [Exporter.Learn].
 type Exporter struct {
 	strict     bool
 	references map[string]bool // the namespaces, names and keys of Secrets
+	read       Masker
 
 	mu        sync.Mutex
 	known     valueIndex
@@ -48,6 +49,16 @@ func NewExporter(strict bool) *Exporter {
 		pending:    map[string]string{},
 		exposures:  map[string]string{},
 	}
+}
+
+// Learn is [Masker.Learn]. It also remembers the passwords that only an export masks.
+func (e *Exporter) Learn(object map[string]any) {
+	e.read.Learn(object)
+
+	found := NewExporter(false)
+	found.Object(cloned(object).(map[string]any))
+	found.LearnMasked()
+	e.read.add(found.known.values, nil)
 }
 
 // LearnSecret remembers the values of a Secret. It masks long ones at once, so that the Secret is cheap to keep until
@@ -166,7 +177,7 @@ func (e *Exporter) maskLines(lines []string) []string {
 	e.mu.Unlock()
 
 	text := strings.Join(lines, "\n") + "\n"
-	spans := slices.Concat(secretsByLine(lines), find(text, maxUnpackedText), deepSearch(text, &e.known, e.suspects))
+	spans := slices.Concat(secretsByLine(lines), find(text, maxUnpackedText), deepSearch(text, &e.known, e.suspects), e.read.findLearned(text))
 
 	own := valueIndex{least: minSecretValue}
 	for _, p := range spans {

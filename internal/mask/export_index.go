@@ -23,6 +23,8 @@ type valueIndex struct {
 	values  []knownValue
 	changed bool // build has to be called before searching
 	reflows bool // some values contain white space
+	// findsCut adds the results of cutValues. With all Secrets of a cluster, most short words would begin some value.
+	findsCut bool
 
 	filter []uint64
 	shift  int // turns a hash into a position in filter
@@ -183,6 +185,9 @@ func (x *valueIndex) longestAt(s string) (knownValue, bool) {
 func (x *valueIndex) find(s string) (spans []span) {
 	for match := range x.matches(s) {
 		spans = append(spans, match)
+	}
+	if x.findsCut {
+		spans = append(spans, x.cutValues(s)...)
 	}
 	if !x.reflows || len(s) < minReflowed || !strings.ContainsAny(s, whiteSpace) {
 		return spans

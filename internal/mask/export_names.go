@@ -92,8 +92,9 @@ func (e *Exporter) isReference(name, value string) bool {
 	before, last := lastWords(name)
 	isName := only(value, lower+digits+"-./") && !isGenerated(value)
 	refers := referenceWords[before] || strings.HasPrefix(name, "existing") || strings.HasSuffix(value, "-tls")
+	namesSecret := last == "secret" && refers && isName
 
-	return e.references[value] || last == "secret" && refers && isName
+	return e.references[value] || namesSecret || e.read.isName(value)
 }
 
 var alphanumeric = set{}.with(lower + upper + digits)

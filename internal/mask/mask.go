@@ -20,8 +20,8 @@
 //     (manifest.go).
 //   - All of them return spans of the text. replace merges these, and replaces them with masks.
 //
-// An object is examined field by field, and its strings like texts (object.go). An [Exporter] masks more, for files that
-// are handed to others (export*.go).
+// An object is examined field by field, and its strings like texts (object.go). A [Masker] adds to [Text] the values of the
+// objects that a command has read (masker.go). An [Exporter] masks still more, for files that are handed to others (export*.go).
 //
 // [SecretName] decides which names suggest a secret, and plainValue which values are never secret (names.go).
 // Certificates, public keys, hashes, digests, UIDs and resource versions are not secret. The mask contains the length

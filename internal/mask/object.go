@@ -21,6 +21,8 @@ type Result struct {
 
 	decoded map[string]string // the revealed data of a Secret, by its base64
 	found   map[string]bool   // the secrets of the object
+	// inCopies are the further secrets of its copies, which may be earlier versions.
+	inCopies map[string]bool
 }
 
 // MaxDepth is the maximum nesting that is shown. YAML indents every line by its depth, so without a limit, 60 KB could
@@ -40,6 +42,7 @@ func maskTree(v any, o Options, seen *memo) (any, Result) {
 		}
 		mask()
 	}
+	w.inCopies = w.secrets
 	return v, w.Result
 }
 
@@ -169,6 +172,7 @@ func (w *walker) elements(list []any, p *place) {
 		case ok && flag && !isFlag(s), ok && user && i > 0 && list[i-1] == "-p" && !isFlag(s) && !only(s, digits+":./"): // not a port
 			list[i] = w.secret(e, at)
 		case from > 0:
+			w.secrets[s[from:]] = true
 			if !w.shown(at.path()) {
 				list[i] = s[:from] + w.o.Mark(s[from:])
 			}
