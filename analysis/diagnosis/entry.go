@@ -10,6 +10,7 @@ import (
 	"fathom/analysis/network"
 	"fathom/internal/finding"
 	"fathom/internal/logline"
+	"fathom/internal/mask"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -29,7 +30,7 @@ type Diagnosis struct {
 	Setting  string // what its error has been traced to
 	Step     string // what to do; empty for a victim
 	Log      string // the error line
-	Excerpt  string // the log around it
+	Excerpt  string // the log around it, in whole lines; see [Entry.QuoteExcerpt]
 	Suspect  string // a sentence on the changes before it began
 	Examined time.Time
 	Ending   Ending
@@ -50,6 +51,8 @@ type Diagnosis struct {
 	Worst finding.Severity
 	// Order puts the worst incident first, and each victim after its cause. It holds across clusters.
 	Order feed.SortKey
+
+	maskedWhy string // replaces the fault's Why; empty until it is described
 }
 
 // Same implements [scan.Row].
@@ -67,13 +70,15 @@ func (e *Entry) Impact() finding.Verdict {
 }
 
 // Reason returns the verdict's reason, and for a victim its cause.
-func (e *Entry) Reason() string { return sentences(e.Why, e.Because) }
+func (e *Entry) Reason() string { return sentences(e.why(), e.Because) }
+
+func (e *Entry) why() string { return cmp.Or(e.maskedWhy, e.Why) }
 
 // Evidence returns the setting, the next step and the error line.
 func (e *Entry) Evidence() string { return sentences(e.Setting, e.Step, e.quoteLog()) }
 
 // Facts returns in sentences what Summary is made from.
-func (e *Entry) Facts() string { return sentences(e.Why, e.Setting, e.quoteLog()) }
+func (e *Entry) Facts() string { return sentences(e.why(), e.Setting, e.quoteLog()) }
 
 func (e *Entry) quoteLog() string {
 	if e.Log == "" {
@@ -81,6 +86,19 @@ func (e *Entry) quoteLog() string {
 	}
 
 	return "Log: " + e.Log
+}
+
+// QuoteExcerpt returns the log around the error. It masks the lines before it shortens them.
+func (e *Entry) QuoteExcerpt(masker *mask.Exporter) (lines []string) {
+	if e.Excerpt == "" {
+		return nil
+	}
+
+	for _, line := range masker.Log(strings.Split(e.Excerpt, "\n")) {
+		lines = append(lines, shorten(line))
+	}
+
+	return lines
 }
 
 // InvolvedNames returns its pods, nodes and hosts, for filters.
@@ -107,32 +125,27 @@ func Describe(name kinds.ObjectName) string {
 // longestLine is how much of an error line is quoted, in runes.
 const longestLine = 240
 
-func shorten(line string) string {
-	if runes := []rune(line); len(runes) > longestLine {
-		return string(runes[:longestLine]) + "..."
-	}
-
-	return line
-}
+func shorten(masked string) string { return mask.Shorten(masked, longestLine) }
 
 // describe fills in what the examination has found. Texts are only joined here and in the methods above.
 func (m *member) describe() {
 	found := m.found
-	m.Summary = abbreviate(m.Short, m.Short == strings.TrimSuffix(m.Why, "."))
-	m.Step, m.Suspect, m.Examined = cmp.Or(found.Next, m.Next), found.suspect, found.at
+	m.maskedWhy = found.masked(m.Why)
+	m.Summary = abbreviate(found.masked(m.Short), m.Short == strings.TrimSuffix(m.Why, "."))
+	m.Step, m.Suspect, m.Examined = found.masked(cmp.Or(found.Next, m.Next)), found.masked(found.suspect), found.at
 
 	m.Excerpt, m.Suspected, m.TracedTo = found.excerpt, found.suspected, cmp.Or(m.Culprit, found.Culprit)
 
 	if !m.Names(found.Culprit) {
-		m.Setting = cmp.Or(found.Why, found.former)
+		m.Setting = found.masked(cmp.Or(found.Why, found.former))
 	}
 	if found.IsLogged && !found.repeatsStatus {
-		m.Log = sentences(shorten(found.Wrapper), shorten(found.Error.Line))
+		m.Log = sentences(found.quote(found.Wrapper), found.quote(found.Error.Line))
 	}
 
 	switch {
 	case found.Short != "" && m.cause == nil:
-		m.Summary = found.Short
+		m.Summary = found.masked(found.Short)
 	case found.state == "" && found.Error.Class == logline.NoSuchFile && found.Why == "": // a web server logs each 404
 	case m.Log != "" && found.Error.IsError:
 		m.Summary = cmp.Or(found.state, m.Cause) + ": " + strings.Replace(found.gist, "panic: runtime error:", "panic:", 1)

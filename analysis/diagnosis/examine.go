@@ -17,6 +17,7 @@ import (
 	"fathom/analysis/network"
 	"fathom/internal/coverage"
 	"fathom/internal/logline"
+	"fathom/internal/mask"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 	"fathom/watchers/podlogs"
@@ -46,6 +47,9 @@ type examination struct {
 	suspected     *history.Change
 	excerpt       string // see [Diagnosis]
 	former        string // a sentence on a pod that is gone
+
+	// secrets are those of the objects that were read for it. The rules need the texts without their masks.
+	secrets *mask.Masker
 }
 
 func (x *examination) lastTried() time.Time { return cmp.Or(x.retried, x.at) }
@@ -88,6 +92,9 @@ func (r *round) examine(ctx context.Context, f *Fault) *examination {
 	ctx, cancel := r.limit(coverage.Untracked(ctx), examineTimeout) // no verdict depends on these reads
 	defer cancel()
 
+	secrets := &mask.Masker{}
+	ctx = mask.Learning(ctx, secrets)
+
 	x := &examination{}
 	if pod := r.readPod(ctx, f.PodRow); pod != nil {
 		x = r.examinePod(ctx, f, pod)
@@ -96,18 +103,30 @@ func (r *round) examine(ctx context.Context, f *Fault) *examination {
 	}
 
 	if isUnexplained := x.Why == "" && !x.Error.IsError && f.Culprit.Name == ""; isUnexplained {
-		x.former = r.describeFormerPods(ctx, f)
+		x.former = r.describeFormerPods(ctx, f, secrets)
 	}
 
 	if suspects := r.findSuspects(ctx, f, x); len(suspects) > 0 {
 		x.suspect, x.suspected = history.DescribeSuspects(suspects, f.ObjectName(), f.Since, len(suspects)), suspects[0]
 	}
 
-	x.gist, x.at = shorten(x.Error.Gist()), time.Now()
+	x.secrets, x.at = secrets, time.Now()
+	x.excerpt, x.gist = strings.Join(secrets.Log(strings.Split(x.excerpt, "\n")), "\n"), x.quote(x.Error.Gist())
 	x.wording = wordingOf(x.gist)
 
 	return x
 }
+
+// masked hides the values that the examination has learned.
+func (x *examination) masked(text string) string {
+	if x.secrets == nil {
+		return text
+	}
+
+	return x.secrets.Learned(text)
+}
+
+func (x *examination) quote(line string) string { return shorten(x.masked(line)) }
 
 func hasLog(f *Fault) bool { return f.PodRow != nil && f.MayBeVictim() }
 
@@ -210,12 +229,7 @@ func excerptOf(log []string, failure logline.Failure) string {
 		}
 	}
 
-	var lines []string
-	for _, line := range log[max(0, end-most):end] {
-		lines = append(lines, shorten(line))
-	}
-
-	return strings.Join(lines, "\n")
+	return strings.Join(log[max(0, end-most):end], "\n")
 }
 
 // readLogs reads the log of the run that failed and, if that has no error, of the other run in the same loop.

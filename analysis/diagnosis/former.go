@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"fathom/analysis/diagnosis/internal/rules"
+	"fathom/internal/mask"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
@@ -15,7 +16,7 @@ import (
 
 // describeFormerPods quotes the last event that tells why a deleted pod of a workload did not work, or returns "". A Job
 // deletes its pods at its deadline, and a pod that is preempted or evicted leaves nothing else behind.
-func (r *round) describeFormerPods(ctx context.Context, f *Fault) string {
+func (r *round) describeFormerPods(ctx context.Context, f *Fault, secrets *mask.Masker) string {
 	const mostLookups = 3
 
 	owner := f.ObjectName()
@@ -49,7 +50,7 @@ func (r *round) describeFormerPods(ctx context.Context, f *Fault) string {
 		wasReplaced := pod.Found() && e.ObjectUID != "" && string(pod.Object.GetUID()) != e.ObjectUID
 
 		if pod.Absent() || wasReplaced {
-			return "Former pod " + e.About.Name + " had the event " + e.Reason + ": " + rules.WithPeriod(shorten(e.Message))
+			return "Former pod " + e.About.Name + " had the event " + e.Reason + ": " + rules.WithPeriod(shorten(secrets.Learned(e.Message)))
 		}
 	}
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"fathom/analysis/helm"
+	"fathom/internal/mask"
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
@@ -59,6 +60,8 @@ func ReadRelease(ctx context.Context, reader watchers.Reader, namespace, name st
 	objects, _ := helm.Objects(decoded.Manifest)
 
 	for _, o := range objects {
+		mask.Learn(ctx, o.Manifest.Object)
+
 		if target, ok := TargetOf(o.Manifest, namespace); ok {
 			target.IsBeingApplied = r.isPending.Load
 			r.Targets = append(r.Targets, target)

@@ -36,13 +36,10 @@ func (t *tracker) describeEnd(end ending) Step {
 }
 
 func (t *tracker) linkOf(e *diagnosis.Entry) Link {
-	link := Link{Object: diagnosis.Describe(e.ObjectName()), Cause: e.Cause, Pod: e.Pod}
-	link.Why = t.masker.Text(joinSentences(e.Reason(), e.Setting, e.Step))
-
-	if e.Excerpt != "" {
-		link.Log = t.masker.Log(strings.Split(e.Excerpt, "\n"))
+	return Link{
+		Object: diagnosis.Describe(e.ObjectName()), Cause: e.Cause, Pod: e.Pod,
+		Why: t.masker.Text(joinSentences(e.Reason(), e.Setting, e.Step)), Log: e.QuoteExcerpt(t.masker),
 	}
-	return link
 }
 
 func joinSentences(all ...string) string {

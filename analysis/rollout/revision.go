@@ -92,8 +92,6 @@ func (t *tracker) pin(ctx context.Context, row feed.Row) (ending, error) {
 	default:
 		t.awaitedAt = ""
 		t.revision = &revision{object: found.Object, template: templateOf(found.Object), written: status.LastChange(found.Object)}
-		t.masker.Object(found.Object.DeepCopy().Object)
-		t.masker.LearnMasked() // a log may repeat a password from the template
 	}
 
 	return ending{}, nil

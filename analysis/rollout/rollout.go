@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"fathom/analysis/diagnosis"
+	"fathom/internal/mask"
 	"fathom/watchers/kinds"
 )
 
@@ -22,6 +23,8 @@ type Target struct {
 	Images []string
 	// IsBeingApplied reports whether the object may still be created or changed as a part of the same release. It may be nil.
 	IsBeingApplied func() bool
+	// Masker has learned the manifests that the target is from. It may be nil.
+	Masker *mask.Exporter
 }
 
 // ObjectName returns the target's name.
@@ -109,5 +112,5 @@ func Follow(ctx context.Context, service *diagnosis.Service, target Target, sett
 	t := newTracker(service, target, settle, report)
 	defer t.close()
 
-	return t.describeEnd(t.run(ctx))
+	return t.describeEnd(t.run(mask.Learning(ctx, t.masker)))
 }

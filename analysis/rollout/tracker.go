@@ -69,7 +69,7 @@ func newTracker(service *diagnosis.Service, target Target, settle time.Duration,
 	return &tracker{
 		Target: target, settle: settle, report: report,
 		service: service, hub: hub, group: group, watched: target.watch(hub), verdicts: target.subscribe(group, service),
-		masker: mask.NewExporter(false), began: time.Now(), said: sets.New[string](),
+		masker: cmp.Or(target.Masker, mask.NewExporter(false)), began: time.Now(), said: sets.New[string](),
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"fathom/analysis/rollout"
 	"fathom/internal/manifests"
+	"fathom/internal/mask"
 	"fathom/internal/private"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
@@ -23,6 +24,8 @@ import (
 type wantedTargets struct {
 	named []rollout.Target // their namespace may be empty
 	types []kinds.Resource // for the selector
+
+	masker *mask.Exporter // it has learned the manifests
 }
 
 func (o followFlags) parse(args []string, stdin io.Reader) (wanted wantedTargets, err error) {
@@ -46,6 +49,8 @@ func (o followFlags) parse(args []string, stdin io.Reader) (wanted wantedTargets
 		return wanted, usageError{err}
 	}
 
+	wanted.masker = mask.NewExporter(false)
+
 	for _, file := range o.files {
 		all, err := readManifests(file, stdin)
 		if err != nil {
@@ -53,6 +58,8 @@ func (o followFlags) parse(args []string, stdin io.Reader) (wanted wantedTargets
 		}
 
 		for _, m := range all {
+			wanted.masker.Learn(m.Object.Object)
+
 			if target, ok := rollout.TargetOf(m.Object, ""); ok && !m.IsHook() {
 				wanted.named = append(wanted.named, target)
 			}
@@ -116,7 +123,7 @@ func (o followFlags) resolve(
 
 	add := func(more []rollout.Target) {
 		for _, target := range more {
-			target.Namespace = cmp.Or(target.Namespace, namespace)
+			target.Namespace, target.Masker = cmp.Or(target.Namespace, namespace), wanted.masker
 			if !slices.ContainsFunc(targets, func(t rollout.Target) bool { return t.ObjectName() == target.ObjectName() }) {
 				targets = append(targets, target)
 			}
@@ -124,7 +131,7 @@ func (o followFlags) resolve(
 	}
 
 	if o.release != "" {
-		if release, err = rollout.ReadRelease(ctx, reader, namespace, o.release); err != nil {
+		if release, err = rollout.ReadRelease(mask.Learning(ctx, wanted.masker), reader, namespace, o.release); err != nil {
 			return nil, nil, err
 		}
 		add(release.Targets)

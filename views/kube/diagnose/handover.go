@@ -162,7 +162,7 @@ func (h *handover) writeFault(e *diagnosis.Entry) {
 
 	h.line("\nLog of pod ", e.PodRow.Name+":")
 	h.page.WriteString("\n")
-	for _, line := range h.masker.Log(strings.Split(e.Excerpt, "\n")) { // indented, because a log can close a fence
+	for _, line := range e.QuoteExcerpt(h.masker) { // indented, because a log can close a fence
 		h.page.WriteString("    " + safe.String(strings.ReplaceAll(line, "\t", "    ")).String() + "\n")
 	}
 }
@@ -185,7 +185,7 @@ func (h *handover) writeChanges(ctx context.Context, incident diagnosis.Incident
 			continue
 		}
 
-		message, _, _ := strings.Cut(record.Message, "\n")
+		message, _, _ := strings.Cut(h.masker.Text(record.Message), "\n")
 		h.line(heading+"- ", stamp(record.At)+", "+record.User+": "+record.Title+": "+message)
 		heading = ""
 	}
