@@ -13,6 +13,7 @@ import (
 	"fathom/analysis/helm"
 	"fathom/internal/coverage"
 	"fathom/internal/manifests"
+	"fathom/internal/mask"
 	"fathom/watchers/kinds"
 )
 
@@ -130,5 +131,9 @@ func (p *Proposer) readRelease(ctx context.Context, release kinds.ObjectName) ([
 	}
 
 	objects, _ := helm.Objects(decoded.Manifest)
+	for _, o := range objects {
+		mask.Learn(ctx, o.Manifest.Object)
+	}
+
 	return objects, nil
 }

@@ -22,6 +22,7 @@ import (
 	"fathom/internal/figure"
 	"fathom/internal/finding"
 	"fathom/internal/manifests"
+	"fathom/internal/mask"
 	"fathom/internal/memo"
 	"fathom/internal/run"
 	"fathom/watchers"
@@ -268,12 +269,32 @@ func (p *Proposer) mayNeedOthers(c Change, err error) bool {
 }
 
 func (p *Proposer) reject(c Change, err error) {
-	why := "The API server rejects it: " + strings.TrimSuffix(cluster.Explain(err), ".") + "."
+	said := cluster.Explain(err)
+	blame := BlameFor(c, said)
+
+	if head, _, hasDiff := strings.Cut(err.Error(), "\n"); hasDiff && strings.Contains(head, beforePodDiff) && holdsSecret(c) {
+		said = mask.OneLine(head) + ". Its diff is omitted, because the pod has secret values"
+	}
+
+	why := "The API server rejects it: " + strings.TrimSuffix(said, ".") + "."
 	if strings.Contains(err.Error(), "could not find the requested resource") {
 		why = "The API server does not serve " + c.Of.Kind + " in " + c.After.GetAPIVersion() + "."
 	}
 
-	p.leaveOut(Finding{
-		Category: Rejected, Severity: finding.Critical, When: Now, Object: c.Name(), Cause: "rejected", Why: why, Blame: BlameFor(c, why),
+	p.leaveOut(Finding{Category: Rejected, Severity: finding.Critical, When: Now, Object: c.Name(), Cause: "rejected", Why: why, Blame: blame})
+}
+
+// beforePodDiff is in the line after which ValidatePodUpdate appends a diff of the spec. That cannot be masked: it has values
+// without their names, however short they are, and older versions split long ones into pieces.
+const beforePodDiff = "pod updates may not change fields other than"
+
+func holdsSecret(c Change) bool {
+	return slices.ContainsFunc([]*unstructured.Unstructured{c.Before, c.After}, func(o *unstructured.Unstructured) bool {
+		if o == nil {
+			return false
+		}
+
+		_, result := mask.Object(o.DeepCopy().Object, mask.Options{})
+		return result.Masked
 	})
 }

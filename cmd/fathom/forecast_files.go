@@ -14,6 +14,7 @@ import (
 	"fathom/internal/figure"
 	"fathom/internal/finding"
 	"fathom/internal/manifests"
+	"fathom/internal/mask"
 	"fathom/internal/run"
 	"fathom/views"
 	"fathom/watchers"
@@ -21,6 +22,13 @@ import (
 
 // forecastFiles joins the forecast, the safety check and the audit. namespace is for the manifests that name none.
 func forecastFiles(ctx context.Context, env *views.Env, files []manifests.Manifest, namespace string, deletes bool) (*forecastReport, error) {
+	// The API server quotes what it rejects, and so does a merge that fails.
+	masker := mask.NewExporter(false)
+	ctx = mask.Learning(ctx, masker)
+	for _, file := range files {
+		masker.Learn(file.Object.Object)
+	}
+
 	options := env.ForecastOptions()
 	options.Hooks = slices.DeleteFunc(slices.Clone(files), func(m manifests.Manifest) bool { return !m.IsHook() })
 
@@ -32,7 +40,7 @@ func forecastFiles(ctx context.Context, env *views.Env, files []manifests.Manife
 	proposer := newProposer(env, deletes)
 	changes, err := proposer.Propose(ctx, wanted)
 	if err != nil {
-		return nil, err
+		return nil, maskedError{err, masker.Text(err.Error())}
 	}
 
 	var result *forecast.Result
@@ -58,8 +66,17 @@ func forecastFiles(ctx context.Context, env *views.Env, files []manifests.Manife
 		result.Unchecked = append(result.Unchecked, "pruning of objects that the files no longer have (see --delete)")
 	}
 
-	return newForecastReport(result, losses.notes, wanted, changes, env.Hub.Saved()), nil
+	return newForecastReport(result, losses.notes, len(wanted), masker, env.Hub.Saved()), nil
 }
+
+// maskedError replaces the text of an error.
+type maskedError struct {
+	err  error
+	text string
+}
+
+func (e maskedError) Error() string { return e.text }
+func (e maskedError) Unwrap() error { return e.err }
 
 func resolveManifests(ctx context.Context, hub *watchers.Hub, files []manifests.Manifest, namespace string) (wanted []forecast.Change, _ error) {
 	known, err := hub.Resources(ctx)

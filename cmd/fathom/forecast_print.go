@@ -9,11 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
 	"fathom/analysis/forecast"
 	"fathom/internal/figure"
-	"fathom/internal/manifests"
 	"fathom/internal/mask"
 	"fathom/internal/safe"
 	"fathom/views"
@@ -59,19 +56,10 @@ type reportedChange struct {
 	Line   int    `json:"line"`
 }
 
-func newForecastReport(result *forecast.Result, notes []string, wanted, changes []forecast.Change, asOf time.Time) *forecastReport {
+func newForecastReport(result *forecast.Result, notes []string, objects int, masker *mask.Exporter, asOf time.Time) *forecastReport {
 	r := &forecastReport{
-		Format: 1, AsOf: asOf, Objects: len(wanted), Changed: result.Changed, Complete: !result.IsIncomplete,
-		Findings: []reportedFinding{}, Resolved: []reportedFinding{}, result: result, masker: mask.NewExporter(false),
-	}
-
-	// The API server quotes what it rejects.
-	for _, c := range slices.Concat(wanted, changes) {
-		for _, o := range []*unstructured.Unstructured{c.Before, c.After} {
-			if o != nil && c.Of.Kind == "Secret" {
-				r.masker.LearnSecret(manifests.WithDefaults(o).Object)
-			}
-		}
+		Format: 1, AsOf: asOf, Objects: objects, Changed: result.Changed, Complete: !result.IsIncomplete,
+		Findings: []reportedFinding{}, Resolved: []reportedFinding{}, result: result, masker: masker,
 	}
 
 	for _, found := range result.Findings {
