@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"fathom/internal/coverage"
+	"fathom/internal/mask"
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
@@ -37,6 +38,10 @@ func listContainers(ctx context.Context, hub *watchers.Hub, pod string, opt SetO
 	list.state = feed.State{Phase: feed.Live}
 
 	if pod != "" {
+		if opt.Masker != nil {
+			ctx = mask.Learning(ctx, opt.Masker)
+		}
+
 		list.pods = 1
 		list.containers, err = containersOfPod(ctx, hub, opt.Namespace, pod)
 		return list, err

@@ -165,6 +165,10 @@ func (r *fileReader) lines(tail int64) (lines []Line, more bool) {
 		if ok && partial {
 			continue
 		}
+		if r.line.Cut > 0 {
+			words := mask.WholeWords(r.own)
+			r.own, r.line.Cut = words, r.line.Cut+len(r.own)-len(words)
+		}
 		if r.line.Time, r.line.Text = at, string(r.secrets.Line(r.own)); ok && !at.Before(r.since) {
 			lines = append(lines, r.line)
 		}

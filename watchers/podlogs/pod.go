@@ -9,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 
 	"fathom/cluster/typed"
@@ -22,6 +23,8 @@ type podReader struct {
 	asked time.Time // when the request was sent
 	pod   *corev1.Pod
 	err   error
+
+	isLearned bool
 }
 
 // pod returns the current pod.
@@ -36,6 +39,11 @@ func (s *Stream) pod(ctx context.Context) (*corev1.Pod, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	r.pod, r.err = typed.CoreV1(s.kube).Pods(s.opt.Namespace).Get(ctx, s.opt.Pod, metav1.GetOptions{})
+	if r.err == nil && s.opt.Masker != nil && !r.isLearned {
+		fields, _ := runtime.DefaultUnstructuredConverter.ToUnstructured(r.pod) // every API type converts
+		s.opt.Masker.Learn(fields)
+		r.isLearned = true
+	}
 	return r.pod, r.err
 }
 

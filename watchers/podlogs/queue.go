@@ -159,6 +159,10 @@ func (l *lineReader) next() (line []byte, cut int, err error) {
 		if cut += len(part) - n; cut > 0 {
 			l.unfinished.Store(int64(len(l.buf) + cut))
 		}
+		if cut > 0 && !errors.Is(err, bufio.ErrBufferFull) {
+			words := mask.WholeWords(l.buf)
+			l.buf, cut = words, cut+len(l.buf)-len(words)
+		}
 		switch {
 		case end:
 			return l.buf, cut, nil

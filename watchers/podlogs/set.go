@@ -13,6 +13,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/labels"
 
+	"fathom/internal/mask"
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
@@ -42,6 +43,7 @@ type SetOptions struct {
 	OnlyNew   bool                // as in Options, for the pods that are there at first
 	Lossless  bool                // as in Options; the tail is then each container's
 	Repeat    bool                // a Replay does not end, but starts over; for the demo
+	Masker    *mask.Masker        // as in Options, where a single pod is read
 }
 
 // Set reads the logs of many pods in the order of time. All of its maps have pods by namespace/name. Pods join the set when they start, and leave it when they

@@ -14,6 +14,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/figure"
+	"fathom/internal/mask"
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
@@ -41,6 +42,8 @@ type Options struct {
 	// Health returns whether the server responds, because a server that hangs does not end its log streams. If nil, the
 	// hub's heartbeat is used.
 	Health func() watchers.Health
+	// Masker learns the pod, if that is read. It may be nil.
+	Masker *mask.Masker
 }
 
 // Line is one line of a log. Text is untrusted. The line end and the server's timestamp have been removed.

@@ -22,20 +22,31 @@ type savedLine struct {
 	by, text string
 }
 
-func (l savedLine) String() string {
-	s := l.text
-	if l.by != "" {
-		s = l.by + " " + s
+// exported returns the masked lines of a record. Times and names are added afterwards, because the masker goes by what a
+// line begins with.
+func exported(masker *mask.Masker, record []savedLine) []string {
+	texts := make([]string, len(record))
+	for i, l := range record {
+		texts[i] = l.text
 	}
-	if !l.at.IsZero() {
-		s = l.at.Format("2006-01-02T15:04:05.000000Z07:00") + " " + s
+
+	texts = masker.Log(texts)
+	for i, l := range record {
+		if l.by != "" {
+			texts[i] = l.by + " " + texts[i]
+		}
+		if !l.at.IsZero() {
+			texts[i] = l.at.Format("2006-01-02T15:04:05.000000Z07:00") + " " + texts[i]
+		}
+		texts[i] = printable(texts[i])
 	}
-	return exported(s)
+
+	return texts
 }
 
-// exported masks a line and makes its control characters visible. Tabs stay, since stack traces are indented with them.
-func exported(line string) string {
-	parts := strings.Split(mask.Line(line), "\t")
+// printable makes the control characters of a masked line visible. Tabs stay, since stack traces are indented with them.
+func printable(line string) string {
+	parts := strings.Split(line, "\t")
 	for i, part := range parts {
 		parts[i] = safe.Unmasked(part).String()
 	}
@@ -43,27 +54,28 @@ func exported(line string) string {
 	return strings.Join(parts, "\t")
 }
 
-func (p *logsPane) saved(l *text.Line) savedLine {
-	return savedLine{l.Time, p.names.full(l.Prefix).String(), l.String()}
+func (p *logsPane) saved(record []*text.Line) (lines []savedLine) {
+	for _, l := range record {
+		lines = append(lines, savedLine{l.Time, p.names.full(l.Prefix).String(), l.String()})
+	}
+
+	return lines
 }
 
 // save writes the records that are shown into a file.
 func (p *logsPane) save() tea.Cmd {
-	var lines []savedLine
-	p.view.Shown(func(record []*text.Line) {
-		for _, l := range record {
-			lines = append(lines, p.saved(l))
-		}
-	})
-	if len(lines) == 0 {
+	var records [][]savedLine
+	lines, masker := 0, &p.masker
+	p.view.Shown(func(record []*text.Line) { records, lines = append(records, p.saved(record)), lines+len(record) })
+	if lines == 0 {
 		return views.Toast("no lines to save yet", true)
 	}
-	return p.env.Save("fathom-logs", "txt", figure.Plural(len(lines), "line"), func(ctx context.Context, w io.Writer) error {
-		for _, l := range lines {
+	return p.env.Save("fathom-logs", "txt", figure.Plural(lines, "line"), func(ctx context.Context, w io.Writer) error {
+		for _, record := range records {
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}
-			if _, err := fmt.Fprintln(w, l); err != nil {
+			if _, err := fmt.Fprintln(w, strings.Join(exported(masker, record), "\n")); err != nil {
 				return err
 			}
 		}
@@ -80,12 +92,12 @@ func (p *logsPane) copy() tea.Cmd {
 		return views.Toast("the clipboard is disabled over SSH; ctrl+s saves the lines to a file", true)
 	}
 
-	var lines []string
+	var chosen []savedLine
 	for _, l := range p.view.ChosenRecord() {
-		lines = append(lines, exported(l.String()))
+		chosen = append(chosen, savedLine{text: l.String()})
 	}
-	if len(lines) > 0 {
-		return p.env.CopyText(strings.Join(lines, "\n"))
+	if len(chosen) > 0 {
+		return p.env.CopyText(strings.Join(exported(&p.masker, chosen), "\n"))
 	}
 
 	var shown []*text.Line
@@ -95,8 +107,10 @@ func (p *logsPane) copy() tea.Cmd {
 		return views.Toast("no lines to copy yet", true)
 	}
 
-	for _, l := range shown[starts[max(0, len(starts)-copied)]:] {
-		lines = append(lines, p.saved(l).String())
+	var lines []string
+	bounds := append(starts[max(0, len(starts)-copied):], len(shown))
+	for i, end := range bounds[1:] {
+		lines = append(lines, exported(&p.masker, p.saved(shown[bounds[i]:end]))...)
 	}
 	return p.env.CopyText(strings.Join(lines, "\n"))
 }

@@ -11,6 +11,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/internal/figure"
+	"fathom/internal/mask"
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/ui/draw"
@@ -61,6 +62,7 @@ type logsPane struct {
 	idle       string              // see whyIdle
 	fields     map[string][]string // the chosen keys, by workload
 	search     *logSearch          // whose results are shown while the stream goes on; nil if there is none
+	masker     mask.Masker         // for what is printed, saved and copied
 }
 
 // logSource is the log of one pod, or those of several.
@@ -145,7 +147,7 @@ func newLogs(env *views.Env, r pane.Ref) (pane.Pane, error) {
 // aim sets whose logs the pane reads when it is next opened.
 func (p *logsPane) aim(r pane.Ref) {
 	p.Opened, p.containers, p.matching, p.pods, p.waiting = r, nil, 0, 0, 0
-	p.opts = podlogs.Options{Namespace: r.Namespace, Tail: tailLines, Previous: r.View == "logs-previous"}
+	p.opts = podlogs.Options{Namespace: r.Namespace, Tail: tailLines, Previous: r.View == "logs-previous", Masker: &p.masker}
 	if r.Linked {
 		p.opts.Tail = linkedTail
 	}

@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"runtime"
 	"sync"
 	"time"
 
 	"fathom/internal/figure"
+	"fathom/internal/run"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers/podlogs"
@@ -49,7 +51,7 @@ func Print(ctx context.Context, of pane.Pane, o PrintOptions, w io.Writer) error
 		p.opts.Containers = []string{o.Container}
 	}
 
-	out, err := newRecordWriter(w, o, p.members != nil)
+	out, err := newRecordWriter(w, o, &p.masker, p.members != nil)
 	if err != nil {
 		return err
 	}
@@ -88,7 +90,7 @@ func (p *logsPane) printOnce(ctx context.Context, o PrintOptions, out *recordWri
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	sorter := blockSorter{out: out, failed: cancel}
+	sorter := blockSorter{out: out, group: p.env.Group, failed: cancel}
 	scan := p.scanFor(o)
 	scan.Keep = sorter.keep
 
@@ -146,6 +148,7 @@ func (p *logsPane) printOnce(ctx context.Context, o PrintOptions, out *recordWri
 // blockSorter merges the records of a scan by time, in bounded memory.
 type blockSorter struct {
 	out    *recordWriter
+	group  *run.Group
 	failed func()
 
 	mu     sync.Mutex
@@ -153,6 +156,11 @@ type blockSorter struct {
 	bytes  int
 	blocks int
 	err    error
+}
+
+type maskedRecord struct {
+	lines []podlogs.Line
+	texts []string
 }
 
 func (s *blockSorter) keep(record []podlogs.Line) {
@@ -168,9 +176,22 @@ func (s *blockSorter) keep(record []podlogs.Line) {
 func (s *blockSorter) writeBlock() {
 	podlogs.SortLines(s.lines)
 
+	var records []*maskedRecord
 	for first, end := 0, 1; end <= len(s.lines) && s.err == nil; end++ {
 		if end == len(s.lines) || !s.lines[end].Continues {
-			s.err, first = s.out.write(s.lines[first:end]), end
+			records, first = append(records, &maskedRecord{lines: s.lines[first:end]}), end
+		}
+	}
+
+	// Masking takes most of the time. What was read is also written after a timeout.
+	run.Each(context.Background(), s.group.Child(), runtime.GOMAXPROCS(0), records, func(r *maskedRecord) { r.texts = s.out.maskedTexts(r.lines) })
+
+	for _, r := range records {
+		if r.texts == nil { // the group has ended, and started no worker
+			r.texts = s.out.maskedTexts(r.lines)
+		}
+		if s.err = s.out.write(r.lines, r.texts); s.err != nil {
+			break
 		}
 	}
 	if s.err != nil {

@@ -147,7 +147,8 @@ func (a *assembler) flush(all bool) error {
 			continue
 		}
 
-		if err := a.out.write(record.lines[record.written:]); err != nil {
+		texts := a.out.maskedTexts(record.lines) // the lines already written may show what is secret in the others
+		if err := a.out.write(record.lines[record.written:], texts[record.written:]); err != nil {
 			return err
 		}
 		record.written = len(record.lines)

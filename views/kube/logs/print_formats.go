@@ -42,14 +42,15 @@ type jsonRecord struct {
 // recordWriter writes masked records in a format of print.
 type recordWriter struct {
 	out     *bufio.Writer
+	masker  *mask.Masker
 	format  views.Format
 	columns []string
 	table   *views.Printed // nil for the formats that stream
 	bytes   int            // in the table
 }
 
-func newRecordWriter(w io.Writer, o PrintOptions, merged bool) (*recordWriter, error) {
-	writer := &recordWriter{out: bufio.NewWriterSize(w, 64<<10), format: o.Format, columns: o.Columns}
+func newRecordWriter(w io.Writer, o PrintOptions, masker *mask.Masker, merged bool) (*recordWriter, error) {
+	writer := &recordWriter{out: bufio.NewWriterSize(w, 64<<10), masker: masker, format: o.Format, columns: o.Columns}
 
 	switch {
 	case o.Format == JSONLinesFormat, o.Format == RawFormat:
@@ -77,17 +78,30 @@ func newTable(merged bool) *views.Printed {
 	return table
 }
 
-func (w *recordWriter) write(record []podlogs.Line) (err error) {
-	if w.format == JSONLinesFormat {
-		return w.writeJSON(record)
+// maskedTexts returns a text for each line of a record. It is safe for concurrent use.
+func (w *recordWriter) maskedTexts(record []podlogs.Line) []string {
+	texts := make([]string, len(record))
+	for i, l := range record {
+		texts[i] = l.Text
 	}
 
-	for _, l := range record {
+	return w.masker.Log(texts)
+}
+
+// write takes the result of [recordWriter.maskedTexts], which replaces the lines' own texts.
+func (w *recordWriter) write(record []podlogs.Line, texts []string) (err error) {
+	if w.format == JSONLinesFormat {
+		return w.writeJSON(record, texts)
+	}
+
+	for i, l := range record {
+		l.Text = texts[i]
+
 		switch line := Line(l); w.format {
 		case RawFormat:
-			_, err = w.out.WriteString(exported(line.String()) + "\n")
+			_, err = w.out.WriteString(printable(line.String()) + "\n")
 		case followedTable:
-			_, err = w.out.WriteString(exported(strings.Join(cellsOf(l, line.String()), "  ")) + "\n")
+			_, err = w.out.WriteString(printable(strings.Join(cellsOf(l, line.String()), "  ")) + "\n")
 		case views.TableFormat, views.WideFormat:
 			w.addRow(l, strings.ReplaceAll(line.String(), "\t", "    "))
 		default:
@@ -126,10 +140,10 @@ func (w *recordWriter) addRow(l podlogs.Line, text string) {
 	w.bytes += lineOverhead + len(text)
 }
 
-func (w *recordWriter) writeJSON(record []podlogs.Line) error {
-	texts := make([]string, len(record))
+func (w *recordWriter) writeJSON(record []podlogs.Line, texts []string) error {
 	for i, l := range record {
-		texts[i] = mask.Line(Line(l).Text)
+		l.Text = texts[i]
+		texts[i] = Line(l).Text
 	}
 
 	first := record[0]

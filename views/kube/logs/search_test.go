@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"fathom/internal/testutil/canary"
 	"fathom/internal/testutil/testapi"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
@@ -57,7 +58,7 @@ func paneOfLogs(t *testing.T, filter string, logs map[string]string) *logsPane {
 	var containers, statuses []string
 	for name := range logs {
 		if !strings.HasSuffix(name, "-previous") {
-			containers = append(containers, fmt.Sprintf(`{"name":%q}`, name))
+			containers = append(containers, fmt.Sprintf(`{"name":%q,"env":[{"name":"RELAY_TOKEN","value":%q}]}`, name, canary.Unremarkable))
 			statuses = append(statuses, fmt.Sprintf(`{"name":%q,"restartCount":%d,"state":{"terminated":{}}}`, name, min(1, len(logs[name+"-previous"]))))
 		}
 	}

@@ -34,6 +34,7 @@ func (p *logsPane) setOptions() podlogs.SetOptions {
 	o := podlogs.SetOptions{
 		Namespace: p.opts.Namespace, Container: strings.Join(p.opts.Containers, ""),
 		Previous: p.opts.Previous, Since: p.opts.Since, Tail: p.opts.Tail, OnlyNew: p.opts.OnlyNew, Lossless: p.opts.Lossless,
+		Masker: &p.masker,
 	}
 	if w := p.Opened.Where; w != nil {
 		o.Within, o.Match = w.Within, w.Match
