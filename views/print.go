@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -281,12 +282,16 @@ func (p *Printed) JSON() ([]byte, error) {
 			if j > 0 {
 				b.WriteString(",")
 			}
-			if s, ok := v.(string); ok { // as safe.String does for tables
+			s, isString := v.(string)
+			if isString { // as safe.String does for tables
 				v = mask.Line(s)
 			}
 			val, err := json.Marshal(v)
 			if err != nil {
 				return nil, fmt.Errorf("cannot encode field %s: %w", p.Keys[j], err)
+			}
+			if !isString {
+				val = maskStrings(val)
 			}
 			key, err := json.Marshal(p.Keys[j])
 			if err != nil {
@@ -301,6 +306,22 @@ func (p *Printed) JSON() ([]byte, error) {
 	}
 	b.WriteString("]\n")
 	return EscapeJSON(b.Bytes()), nil
+}
+
+// jsonString matches a string in JSON.
+var jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+
+// maskStrings masks each string in a JSON list or map.
+func maskStrings(value []byte) []byte {
+	return jsonString.ReplaceAllFunc(value, func(quoted []byte) []byte {
+		var text string
+		_ = json.Unmarshal(quoted, &text) // encoding/json has written it
+
+		if masked := mask.Line(text); masked != text {
+			quoted, _ = json.Marshal(masked)
+		}
+		return quoted
+	})
 }
 
 // EscapeJSON escapes characters that a terminal would interpret as \u. They can only occur in strings.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"fathom/internal/mask"
 	"fathom/watchers/auditlog"
 )
 
@@ -97,7 +98,13 @@ func isPaged(list *auditlog.Event) bool {
 
 const longestText = 256
 
-func cut(text string) string { return text[:min(len(text), longestText)] }
+func cut(text string) string {
+	if len(text) > longestText { // what is left of a secret would not be recognised
+		text = mask.Message(text, longestText)
+	}
+
+	return text[:min(len(text), longestText)]
+}
 
 // bounded also copies, because the texts of an event keep its whole line in memory.
 func bounded(text string) string { return strings.Clone(cut(text)) }

@@ -6,6 +6,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"fathom/internal/conditions"
+	"fathom/internal/mask"
 	"fathom/watchers/encoded"
 	"fathom/watchers/kinds"
 	"fathom/watchers/versions"
@@ -54,7 +55,7 @@ func conditionEntries(node, before *corev1.Node) []*Change {
 		}
 
 		if condition.Message != "" {
-			entry.Details = []string{condition.Reason + ": " + condition.Message}
+			entry.Details = []string{condition.Reason + ": " + mask.Text(condition.Message)}
 		}
 		entries = append(entries, entry)
 	}

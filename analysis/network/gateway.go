@@ -77,7 +77,7 @@ type grant struct {
 func denial(conditions []metav1.Condition, generation int64, kinds ...string) string {
 	for _, kind := range kinds {
 		if c := meta.FindStatusCondition(conditions, kind); c != nil && c.Status == metav1.ConditionFalse && (c.ObservedGeneration == 0 || c.ObservedGeneration == generation) {
-			return strings.TrimSuffix(cmp.Or(c.Message, c.Reason), ".") + "."
+			return strings.TrimSuffix(mask.Text(cmp.Or(c.Message, c.Reason)), ".") + "."
 		}
 	}
 	return ""

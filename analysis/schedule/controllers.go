@@ -14,6 +14,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
+
+	"fathom/internal/mask"
 )
 
 // These rules follow k8s.io/kubernetes/pkg/controller: replicaset, replication and statefulset.
@@ -49,7 +51,7 @@ func (s *simulation) askController(r *replacement) {
 		for _, condition := range c.Status.Conditions {
 			isOverQuota := strings.Contains(condition.Message, "exceeded quota") // see askQuotas
 			if condition.Type == appsv1.ReplicaSetReplicaFailure && condition.Status == corev1.ConditionTrue && !isOverQuota {
-				r.doubt("ReplicaFailure: " + condition.Message)
+				r.doubt("ReplicaFailure: " + mask.Text(condition.Message))
 			}
 		}
 	case *corev1.ReplicationController:

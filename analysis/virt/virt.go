@@ -12,6 +12,7 @@ import (
 
 	"fathom/analysis/diagnosis"
 	"fathom/internal/finding"
+	"fathom/internal/mask"
 	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
 )
@@ -98,7 +99,7 @@ func Of(service *diagnosis.Service, namespace string) scan.Question {
 			case move.TargetNode != "" && !move.Completed:
 				m.Why = "Migrating to " + move.TargetNode + "."
 			case movable != nil && movable.Status == metav1.ConditionFalse:
-				m.Why = "Not live-migratable: " + cmp.Or(movable.Message, movable.Reason)
+				m.Why = "Not live-migratable: " + mask.Text(cmp.Or(movable.Message, movable.Reason))
 			}
 		}
 

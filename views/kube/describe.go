@@ -69,7 +69,8 @@ func fetchDescription(ctx context.Context, e *views.Env, o pane.Object) (string,
 		return describeSecret(u.Object, e.Dump() != nil), nil
 	}
 	gvk := o.GVR.GroupVersion().WithKind(o.Kind)
-	transport := &describeTransport{ctx: ctx, reader: e.Hub, saved: e.Hub.Saved()}
+	var masker mask.Masker // events and statuses may repeat the object's passwords
+	transport := &describeTransport{ctx: mask.Learning(ctx, &masker), reader: e.Hub, saved: e.Hub.Saved()}
 	cfg := cluster.MaskedConfig(ctx, transport)
 	d, ok := describe.DescriberFor(gvk.GroupKind(), cfg)
 	if !ok {
@@ -87,7 +88,7 @@ func fetchDescription(ctx context.Context, e *views.Env, o pane.Object) (string,
 		return "", fmt.Errorf("describing %s %s: %s", o.Kind, document.NameOf(o), cluster.Explain(cmp.Or(transport.firstErr, err)))
 	}
 	views.Formatting(ctx)
-	return mask.Text(s), nil
+	return masker.Text(s), nil
 }
 
 // describeSecret describes a Secret like kubectl, but shows only the size of every value.

@@ -75,6 +75,7 @@ func fetchYAML(ctx context.Context, env *views.Env, o pane.Object, reveal string
 			u.SetAnnotations(notes)
 		}
 	}
+	maskRepeatedInStatus(u.Object)
 	tree, r := mask.Object(u.Object, mask.Options{Reveal: reveal, Err: ctx.Err})
 	if ctx.Err() != nil {
 		return document.Page{}, nil
@@ -89,6 +90,19 @@ func fetchYAML(ctx context.Context, env *views.Env, o pane.Object, reveal string
 		page.Beside, err = ownersBeside(note+string(data), entries, env.AsOf())
 	}
 	return page, err
+}
+
+// maskRepeatedInStatus hides the passwords of a spec that a container or a controller has quoted.
+func maskRepeatedInStatus(object map[string]any) {
+	status, ok := object["status"].(map[string]any)
+	if !ok {
+		return
+	}
+
+	var masker mask.Masker
+	delete(object, "status") // its own secrets can be revealed
+	masker.Learn(object)
+	object["status"] = masker.LearnedIn(status)
 }
 
 // ownersBeside returns who wrote the field in each line of a YAML text, and how long ago.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/common/model"
 
+	"fathom/internal/mask"
 	"fathom/watchers/kinds"
 )
 
@@ -75,7 +76,7 @@ func (c *Cluster) selectFiring(active []wireAlert) (alerts Alerts) {
 		alerts.HasRules = true
 		alert := Alert{
 			ID: wire.Labels.Fingerprint().String(), Name: string(wire.Labels["alertname"]), Severity: string(wire.Labels["severity"]),
-			Summary: cmp.Or(wire.Annotations["description"], wire.Annotations["summary"], wire.Annotations["message"]), Since: wire.ActiveAt,
+			Summary: mask.Text(cmp.Or(wire.Annotations["description"], wire.Annotations["summary"], wire.Annotations["message"])), Since: wire.ActiveAt,
 		}
 		if isOurs {
 			alert.Object = objectOf(wire.Labels)
