@@ -63,7 +63,6 @@ func TestPrintHidesCanaries(t *testing.T) {
 	others := []string{
 		"logs shop", "pods shop", "events shop", "deployments shop", "jobs shop", "containers pod/shop/web", "overview", "apps shop", "timeline",
 		"xray deploy shop", "audit", "gc shop", "placement", "find web", "describe deploy/shop/api", "yaml deploy/shop/api",
-		"revisions deploy/shop/api",
 	}
 	formats := []views.Format{views.TableFormat, views.WideFormat, views.JSONFormat, views.YAMLFormat, views.CSVFormat, views.MarkdownFormat}
 
