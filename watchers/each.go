@@ -1,6 +1,7 @@
 package watchers
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -69,16 +70,23 @@ func each[T namespaced](ctx context.Context, h *Hub, opt ListOptions, decode dec
 	return failed
 }
 
-// pages sends the pages of a list in one namespace, or in all.
+// pages sends the pages of a list in one namespace, or in all. If etcd is compacted meanwhile, it goes on with the token
+// that the API server offers for the rest. Each object that has existed throughout is then still sent once.
 func (h *Hub) pages(ctx context.Context, opt ListOptions, namespace string, pause time.Duration, to chan<- Page) error {
 	opt.Namespace = namespace
 	all := request{ListOptions: opt}
 	all.Limit = 0
 
 	list := func(emit func(Page) error) error {
-		for {
+		for version := ""; ; {
 			page, err := h.Page(ctx, opt)
+			if rest := inconsistent(err); isExpired(err) && rest != "" {
+				opt.Continue = rest
+				page, err = h.Page(ctx, opt)
+			}
 			if err == nil {
+				version = cmp.Or(version, page.ResourceVersion) // a watch from a later one would miss changes to the first pages
+				page.ResourceVersion = version
 				err = emit(page)
 			}
 			if opt.Continue = page.Continue; err != nil || opt.Continue == "" {
