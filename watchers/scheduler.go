@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/semaphore"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"fathom/cluster"
 	"fathom/internal/run"
 )
 
@@ -80,7 +81,7 @@ func (s *scheduler) pause() time.Duration {
 	return time.Until(s.heldUntil)
 }
 
-// end holds back all lists after a 429, because API priority and fairness counts them together.
+// end holds back all lists after a 429 of API priority and fairness, which counts them together.
 func (s *scheduler) end(err error) {
 	defer s.turns.Release(1)
 	defer s.widen()
@@ -90,14 +91,26 @@ func (s *scheduler) end(err error) {
 
 	switch {
 	case time.Now().Before(s.heldUntil): // it was sent before the pause
-	case apierrors.IsTooManyRequests(err):
-		seconds, _ := apierrors.SuggestsClientDelay(err)
-		pause := max(time.Duration(seconds)*time.Second, throttleFloor<<min(s.throttles, throttleSteps))
-		s.heldUntil = time.Now().Add(min(pause, throttleCap))
+	case apierrors.IsTooManyRequests(err) && !isCacheUnready(err):
+		s.heldUntil = time.Now().Add(pauseAfter429(err, s.throttles))
 		s.throttles++
 	case err == nil:
 		s.throttles = 0
 	}
+}
+
+// isCacheUnready is true of the 429 with which the watch cache of one resource answers while it is filled (KEP-4568).
+// With a broken conversion webhook, that lasts.
+func isCacheUnready(err error) bool {
+	return apierrors.IsTooManyRequests(err) && cluster.Classify(err) == cluster.FaultStorage
+}
+
+// pauseAfter429 takes the number of those that came directly before.
+func pauseAfter429(err error, earlier int) time.Duration {
+	seconds, _ := apierrors.SuggestsClientDelay(err)
+	pause := max(time.Duration(seconds)*time.Second, throttleFloor<<min(earlier, throttleSteps))
+
+	return min(pause, throttleCap)
 }
 
 // list sends a request in its turn, and again after a 429.
@@ -113,6 +126,9 @@ func (s *scheduler) list(ctx context.Context, request func() (Page, error)) (Pag
 
 		if !apierrors.IsTooManyRequests(err) || tries == throttleSteps {
 			return page, err
+		}
+		if isCacheUnready(err) && !run.Sleep(ctx, pauseAfter429(err, tries), nil) {
+			return Page{}, ctx.Err()
 		}
 	}
 }
