@@ -99,7 +99,9 @@ func (a *apiServer) Get(ctx context.Context, gvr schema.GroupVersionResource, na
 	}
 	res := req.Do(ctx)
 	if err := res.Error(); err != nil { // in the server's words
-		a.refusals.note(access, err)
+		if ctx.Err() == nil {
+			a.refusals.note(access, err)
+		}
 		return nil, err
 	}
 	return res.Raw()

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -27,6 +28,7 @@ type cacheEntry struct {
 
 	// These do not change after loaded is closed.
 	loaded      chan struct{}
+	loadedAt    time.Time
 	head        Page // without items
 	err         error
 	isTooLarge  bool
@@ -53,6 +55,12 @@ func (e *cacheEntry) isLoaded() bool {
 	default:
 		return false
 	}
+}
+
+// hasFailed is false for an object that does not exist.
+func (e *cacheEntry) hasFailed() bool {
+	isAbsent := e.name != "" && apierrors.IsNotFound(e.err)
+	return e.err != nil && !isAbsent
 }
 
 // isUsableFor is true of a wider entry that is still loading, because waiting costs less than a request.
@@ -95,6 +103,7 @@ func (c *cache) load(ctx context.Context, e *cacheEntry, from fetch, emit func(P
 	defer close(e.loaded)
 
 	e.objects, e.head, e.err, e.isTooLarge = objects, head, err, isTooLarge
+	e.loadedAt = time.Now()
 	e.isAbandoned = err != nil && ctx.Err() != nil
 	c.plan(e)
 

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/kubernetes/scheme"
 
+	"fathom/internal/run"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -42,14 +43,13 @@ func (c *cache) plan(e *cacheEntry) {
 	e.expires = now.Add(unwatchedKept)
 
 	isCustom := !scheme.Scheme.IsGroupRegistered(e.GVR.Group)
-	isAbsent := e.name != "" && apierrors.IsNotFound(e.err)
 
 	switch {
 	case apierrors.IsForbidden(e.err):
 		e.expires, e.isCovered = now.Add(refusalsKept), false
 	case Away(e.err):
 		e.expires, e.isCovered = now.Add(unreachedKept), false
-	case e.err != nil && !isAbsent, e.isTooLarge:
+	case e.hasFailed(), e.isTooLarge:
 		e.isCovered = false
 	case e.isCovered, e.name != "":
 	case isCustom && e.objects.bytes == 0:
@@ -117,7 +117,14 @@ func (c *cache) tidy() {
 
 	now := time.Now()
 	for resource := range c.entries {
-		c.drop(resource, func(e *cacheEntry) bool { return e.isLoaded() && e.isOver(now, c.hub.opt.Grace, watchesLag) })
+		c.drop(resource, func(e *cacheEntry) bool {
+			if !e.isLoaded() {
+				return false
+			}
+
+			isRetryDue := e.hasFailed() && c.hub.api.refusals.recovery.isRetryDue(e.loadedAt)
+			return isRetryDue || e.isOver(now, c.hub.opt.Grace, watchesLag)
+		})
 	}
 }
 
@@ -145,12 +152,13 @@ func (e *cacheEntry) isOver(now time.Time, grace time.Duration, watchesLag bool)
 	return (!isKeptCurrent || watchesLag) && now.After(e.expires)
 }
 
-// follow applies changes until a watch fails. The entry then expires as if it had never had one, which is at once unless
-// it is new. So a server that cannot watch is not listed more than once a minute.
+// follow applies changes until a watch fails. The entry then expires within seconds if a watch has worked, or the server is
+// starting. Otherwise it expires as if it had never had one, so a server that cannot watch is listed only once a minute.
 func (c *cache) follow(ctx context.Context, e *cacheEntry) {
 	version := e.head.ResourceVersion
+	hasWorked := false
 
-	for {
+	for throttles := 0; ctx.Err() == nil; {
 		began, before := time.Now(), version
 		err := c.hub.api.watch(ctx, e.ListOptions, version, cacheWatchLimits(), func(event watch.EventType, item []byte) error {
 			meta, item, err := e.identify(item)
@@ -165,15 +173,26 @@ func (c *cache) follow(ctx context.Context, e *cacheEntry) {
 			return err
 		})
 
-		if endedAtOnce := version == before && time.Since(began) < time.Second; err != nil || endedAtOnce || ctx.Err() != nil {
+		if apierrors.IsTooManyRequests(err) && throttles < throttleSteps { // as from the watch cache of a CRD that has just changed
+			run.Sleep(ctx, pauseAfter429(err, throttles), nil)
+			throttles++
+			continue
+		}
+		if endedAtOnce := version == before && time.Since(began) < time.Second; err != nil || endedAtOnce {
 			break
 		}
+		hasWorked, throttles = true, 0
 	}
+
+	_, isRecovering := c.hub.RetryAfter()
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
 	e.stopWatch, e.isWatchable = nil, false
+	if hasWorked || isRecovering {
+		e.expires = e.loadedAt.Add(unreachedKept)
+	}
 }
 
 var errTooLarge = errors.New("too many objects to keep")

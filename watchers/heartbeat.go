@@ -124,6 +124,7 @@ func (b *heartbeat) run(ctx context.Context) {
 			}
 		}
 		if loggedIn := prev.Failure == cluster.LoginNeeded && next.Failure != cluster.LoginNeeded; loggedIn || prev.Down && !next.Down {
+			b.api.refusals.recovery.begin()
 			b.api.hub.Kick()
 		}
 		// If the other end disappeared without closing the connection, requests on it would hang for a long time. Use

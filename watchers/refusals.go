@@ -19,7 +19,7 @@ import (
 	"fathom/cluster"
 )
 
-// refusalsKept is how long a refusal is remembered, unless the user refreshes.
+// refusalsKept is how long a refusal is remembered, unless the user refreshes or a [recovery] begins.
 const refusalsKept = 10 * time.Minute
 
 // Reviewer asks the API server what the user may do. cluster.Kube is one.
@@ -31,6 +31,7 @@ type Reviewer interface {
 // refusals spares the audit log the requests that would be forbidden. It does nothing until one has been.
 type refusals struct {
 	reviewer Reviewer // may be nil
+	recovery recovery
 
 	mu         sync.Mutex
 	outcomes   map[cluster.Access]outcome // of the last request that was sent
@@ -77,6 +78,13 @@ func (r *refusals) note(access cluster.Access, err error) {
 		r.outcomes = map[cluster.Access]outcome{}
 	}
 
+	last, known := r.outcomes[access]
+	isRevoked := known && last.err == nil && apierrors.IsForbidden(err)
+	isGranted := last.err != nil && err == nil
+	if isRevoked || isGranted || isOutage(err) {
+		r.recovery.begin()
+	}
+
 	switch {
 	case apierrors.IsForbidden(err):
 		r.outcomes[access], r.hasRefusal = outcome{err, time.Now()}, true
@@ -117,8 +125,8 @@ func (r *refusals) forget() {
 }
 
 // check returns the error that a request would get, or nil if it is worth sending. Only a review that is at most maxAge
-// old refuses, because a server that has just started forbids everything for a moment. What the user has asked for is
-// always tried once, because a proxy may serve what the review forbids.
+// old refuses, and during a [recovery] only a much newer one. What the user has asked for is always tried once, because a
+// proxy may serve what the review forbids.
 func (r *refusals) check(ctx context.Context, access cluster.Access, maxAge time.Duration) error {
 	isDoubtful, earlier := r.doubts(ctx, access)
 	if r.reviewer == nil || !isDoubtful || !r.forbids(ctx, access, maxAge) {
@@ -176,11 +184,22 @@ func (r *review) mayAllow(wanted []rbacv1.PolicyRule) bool {
 	return covered || r.err != nil
 }
 
+// allowsMoreThan is false unless both have been answered.
+func (r *review) allowsMoreThan(earlier *review) bool {
+	select {
+	case <-earlier.done:
+		return r.err == nil && !earlier.mayAllow(r.allowed)
+	default:
+		return false
+	}
+}
+
 // review returns a recent answer, or asks. Concurrent callers share one request.
 func (r *refusals) review(ctx context.Context, question cluster.Access, maxAge time.Duration, ask func(*review)) *review {
 	r.mu.Lock()
-	answer := r.reviews[question]
-	isDue := answer == nil || time.Since(answer.began) > maxAge
+	earlier := r.reviews[question]
+	answer := earlier
+	isDue := earlier == nil || time.Since(earlier.began) > maxAge || r.recovery.isRetryDue(earlier.began)
 	if isDue {
 		if r.reviews == nil {
 			r.reviews = map[cluster.Access]*review{}
@@ -194,6 +213,9 @@ func (r *refusals) review(ctx context.Context, question cluster.Access, maxAge t
 		ask(answer)
 		close(answer.done)
 
+		if earlier != nil && answer.allowsMoreThan(earlier) {
+			r.recovery.begin()
+		}
 		if answer.err != nil && !answered(answer.err) {
 			r.mu.Lock()
 			delete(r.reviews, question)
@@ -216,7 +238,9 @@ func (a *apiServer) stream(ctx context.Context, req *rest.Request, access cluste
 	}
 
 	body, err := req.Stream(ctx)
-	a.refusals.note(access, err)
+	if ctx.Err() == nil {
+		a.refusals.note(access, err)
+	}
 
 	return body, err
 }

@@ -110,6 +110,9 @@ type rowStore interface {
 	SetColumns([]feed.TableColumn)
 }
 
+// errNewDenial keeps the rows of a source, as stale, until it is clear that the server is not just starting.
+var errNewDenial = errors.New("the API server has refused what it allowed before; retrying")
+
 // run follows the origin until ctx ends. Pauses between attempts grow while attempts end immediately. A kick ends a
 // pause.
 func (p *part) run(ctx context.Context) {
@@ -131,6 +134,10 @@ func (p *part) run(ctx context.Context) {
 			p.status.closed()
 			continue
 		}
+		retryAfter, isRecovering := hub.RetryAfter()
+		if isDenied(err) && isRecovering && p.status.noteDenial(opt.DeniedRetry/3) {
+			err = errNewDenial
+		}
 		if err != nil {
 			p.status.failed(err)
 		}
@@ -140,8 +147,9 @@ func (p *part) run(ctx context.Context) {
 		case p.status.isPolling():
 			limit = opt.Poll
 		case st.Phase == feed.Denied || st.Phase == feed.Unsupported:
-			// Not at once, because a server that has just started denies everything for a moment.
-			limit = opt.DeniedRetry
+			if limit = opt.DeniedRetry; isRecovering {
+				limit = min(limit, retryAfter)
+			}
 			p.denied(ctx, st)
 		default:
 			p.status.closed()

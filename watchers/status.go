@@ -35,6 +35,7 @@ type status struct {
 	polling   time.Duration // if the source has no watch verb: how often it is listed
 	silence   silence
 	err       error
+	deniedAt  time.Time // when a list was first forbidden, since the last complete one
 	health    Health
 	fallback  bool                            // listing all namespaces is denied, so they are tried one by one
 	union     func(own feed.State) feed.State // while namespaces are read one by one: computes their combined state
@@ -235,6 +236,7 @@ func (s *status) turned(h Health) {
 func (s *status) whole() {
 	s.set(func() {
 		s.synced, s.open, s.listing, s.err, s.union, s.listed = true, true, false, nil, nil, time.Now()
+		s.deniedAt = time.Time{}
 	})
 }
 
@@ -255,6 +257,17 @@ func (s *status) failed(err error) {
 		}
 		s.open, s.err = false, err
 	})
+}
+
+// noteDenial reports whether the source has had a list, and has been forbidden for less than some time since.
+func (s *status) noteDenial(patience time.Duration) (isNew bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if s.deniedAt.IsZero() {
+		s.deniedAt = time.Now()
+	}
+	return s.synced && time.Since(s.deniedAt) < patience
 }
 
 // polled records that a watch was refused although the list was not, so the source has to be listed repeatedly. A

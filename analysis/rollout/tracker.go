@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/analysis/diagnosis"
-	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/internal/mask"
 	"fathom/internal/run"
@@ -46,11 +44,10 @@ type tracker struct {
 	masker   *mask.Exporter
 
 	// clock only runs while the cluster can be read, so that an outage neither settles a rollout nor fails it.
-	clock               time.Duration
-	began               time.Time
-	lastRead            time.Time // zero before the first time
-	unread              string    // why the last look has failed
-	missedAt, retriedAt time.Time
+	clock    time.Duration
+	began    time.Time
+	lastRead time.Time // zero before the first time
+	unread   string    // why the last look has failed
 
 	revision  *revision // nil until the expected template is there
 	awaitedAt string    // the resourceVersion that has lacked it
@@ -114,9 +111,6 @@ func (t *tracker) look(ctx context.Context) ending {
 		return end
 	}
 
-	if t.retryRefusals() {
-		return ending{}
-	}
 	for _, gap := range t.verdicts.Progress().Gaps {
 		t.warn(gap.String())
 	}
@@ -163,27 +157,9 @@ func (t *tracker) missRead(why string, isFinal bool) ending {
 	if t.unread == "" {
 		t.say(Warning, "cannot be read, retrying: "+why, "stale: "+why)
 	}
-	t.unread, t.missedAt, t.progress = why, time.Now(), ""
+	t.unread, t.progress = why, ""
 
 	return ending{}
-}
-
-// retryRefusals reports whether reads are being repeated that were allowed before an outage. An API server that has just started
-// denies everything for a moment, and the diagnosis would do without those kinds for ten minutes.
-func (t *tracker) retryRefusals() bool {
-	const retryEvery = 5 * time.Second
-
-	isNewRefusal := func(gap coverage.Gap) bool { return gap.Level == coverage.Forbidden && !t.said.Has(gap.String()) }
-	if time.Since(t.missedAt) >= restartTime || !slices.ContainsFunc(t.verdicts.Progress().Gaps, isNewRefusal) {
-		return false
-	}
-
-	if time.Since(t.retriedAt) >= retryEvery {
-		t.retriedAt = time.Now()
-		t.hub.Kick()
-		t.verdicts.Afresh()
-	}
-	return true
 }
 
 func (t *tracker) tick() {

@@ -260,12 +260,32 @@ func (s *Scanner[T]) Read(ctx context.Context, res cluster.Resource) {
 		reads, next.due = nil, time.Now().Add(scanSeldom)
 	}
 
+	retryAfter, isRecovering := s.Hub.RetryAfter()
+	if isRecovering && slices.ContainsFunc(gaps, mayPass) {
+		next.due = earliest(next.due, time.Now().Add(retryAfter))
+	}
+
 	s.changeTask(name, func(t *task) {
 		reads, t.reads = t.reads, reads
-		t.ended(next)
-		s.keep(res, Result[T]{Found: found, At: began, Err: err, gaps: gaps})
+		isDoubtful := t.doubts(isRecovering && s.results[name].lacksRefusalAmong(gaps))
+
+		if t.ended(next); !isDoubtful {
+			s.keep(res, Result[T]{Found: found, At: began, Err: err, gaps: gaps})
+		}
 	})
 	reads.Close()
+}
+
+func mayPass(gap coverage.Gap) bool {
+	return gap.Level == coverage.Forbidden || gap.Level == coverage.Failed
+}
+
+// lacksRefusalAmong reports whether a later scan was forbidden a resource that this one was not.
+func (r Result[T]) lacksRefusalAmong(later []coverage.Gap) bool {
+	return !r.At.IsZero() && slices.ContainsFunc(later, func(gap coverage.Gap) bool {
+		isSame := func(earlier coverage.Gap) bool { return earlier.Resource == gap.Resource && earlier.Level == gap.Level }
+		return gap.Level == coverage.Forbidden && !slices.ContainsFunc(r.gaps, isSame)
+	})
 }
 
 // keep needs the lock.

@@ -1,6 +1,7 @@
 package scan
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -15,6 +16,8 @@ import (
 type task struct {
 	pace
 	reads *watchers.Reads // of the last scan; nil unless it is followed
+
+	refusedAt time.Time // see [task.doubts]
 
 	isRunning bool
 	isRead    bool // its result counts towards the progress
@@ -45,6 +48,28 @@ func (t *task) ended(next pace) {
 	}
 
 	t.pace, t.isRead = next, !t.isOutdated
+}
+
+// doubts reports whether the last result stays in spite of a new refusal, which may be that of a starting API server.
+func (t *task) doubts(isNewRefusal bool) bool {
+	const patience = 10 * time.Second
+
+	if !isNewRefusal {
+		t.refusedAt = time.Time{}
+		return false
+	}
+
+	t.refusedAt = cmp.Or(t.refusedAt, time.Now())
+	return time.Since(t.refusedAt) < patience
+}
+
+// earliest takes a zero due for never.
+func earliest(due, other time.Time) time.Time {
+	if !due.IsZero() && due.Before(other) {
+		return due
+	}
+
+	return other
 }
 
 // leastRest lets a burst of changes end.
