@@ -83,6 +83,21 @@ func (r *Resources) Lookup(name string) (Resource, bool) {
 	return *found, true
 }
 
+// Find returns a resource by its exact group and plural. The receiver may be nil.
+func (r *Resources) Find(resource schema.GroupResource) (Resource, bool) {
+	if r == nil {
+		return Resource{}, false
+	}
+
+	for _, x := range r.List {
+		if x.Name == resource.Resource && x.Group == resource.Group {
+			return x, true
+		}
+	}
+
+	return Resource{}, false
+}
+
 // nameMatch is how a word names a resource. A lower value is preferred.
 type nameMatch int
 

@@ -17,6 +17,7 @@ import (
 	"fathom/internal/run"
 	"fathom/keymap"
 	"fathom/ui/pane"
+	"fathom/watchers"
 	"fathom/watchers/etcd/codec"
 )
 
@@ -95,18 +96,22 @@ func (c *Catalog) DiscoveryDeferred() bool {
 	return paused && c.resources.Load() == nil && c.failure.Load() == nil
 }
 
-// discover reads the list of resources, and repeats that every few minutes because CRDs may be added.
+// discover reads the list of resources. It repeats that when the hub has noticed a change, and every few minutes because CRDs may be added.
 func (c *Catalog) discover(ctx context.Context) {
 	wait := time.NewTimer(0)
 	defer wait.Stop()
 	discovered := sync.OnceFunc(func() { close(c.discovered) })
 	defer discovered()
+	var rediscovered <-chan struct{}
 	for turn := c.env.Hub.Turn(); ; {
+		asking := ctx
 		select {
 		case <-ctx.Done():
 			return
 		case <-c.again:
 		case <-turn:
+		case <-rediscovered:
+			asking = watchers.InBackground(ctx) // takes the answer that the hub has
 		case <-wait.C:
 		}
 
@@ -119,9 +124,9 @@ func (c *Catalog) discover(ctx context.Context) {
 			}
 		}
 
-		turn = c.env.Hub.Turn()
+		turn, rediscovered = c.env.Hub.Turn(), c.env.Hub.Rediscovered()
 		next := 2 * time.Second
-		if r, err := c.env.Hub.Resources(ctx); err == nil {
+		if r, err := c.env.Hub.Resources(asking); err == nil {
 			c.resources.Store(r)
 			next = 3 * time.Minute
 		} else if ctx.Err() == nil { // the end of a command must not replace the cause

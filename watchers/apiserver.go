@@ -37,14 +37,14 @@ type apiServer struct {
 	throttling throttling
 	scheduler  *scheduler
 	refusals   refusals
-	discovery  discovery
+	discovery  *discovery
 }
 
 // newAPIServer prepares the clients without sending anything. The configuration keeps its guard; only the dialer, the
 // content type and the rate limit change. There is no client-side rate limit, because the server has API priority and
 // fairness.
 func newAPIServer(h *Hub, cfg *rest.Config) (*apiServer, error) {
-	a := &apiServer{hub: h, scheduler: newScheduler(), refusals: refusals{reviewer: h.opt.Reviewer}}
+	a := &apiServer{hub: h, scheduler: newScheduler(), refusals: refusals{reviewer: h.opt.Reviewer}, discovery: newDiscovery()}
 	a.beat = &heartbeat{api: a, wake: make(chan struct{}, 1)}
 	a.line.known = make(chan struct{})
 	c := rest.CopyConfig(cfg)
@@ -146,6 +146,7 @@ func (a *apiServer) listPage(ctx context.Context, opt ListOptions, params *metav
 
 	body, err := a.stream(ctx, req, accessTo("list", opt.GVR, opt.Namespace, onlyName(opt.Fields)), a.reviewAge(ctx))
 	if err != nil {
+		a.discovery.noteFailure(opt.GVR, err)
 		return page, err
 	}
 	defer body.Close()

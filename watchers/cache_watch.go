@@ -116,13 +116,14 @@ func (c *cache) tidy() {
 	}
 
 	now := time.Now()
+	api, isAPI := c.hub.Origin().(*apiServer)
 	for resource := range c.entries {
 		c.drop(resource, func(e *cacheEntry) bool {
 			if !e.isLoaded() {
 				return false
 			}
 
-			isRetryDue := e.hasFailed() && c.hub.api.refusals.recovery.isRetryDue(e.loadedAt)
+			isRetryDue := isAPI && e.hasFailed() && api.refusals.recovery.isRetryDue(e.loadedAt)
 			return isRetryDue || e.isOver(now, c.hub.opt.Grace, watchesLag)
 		})
 	}
@@ -172,6 +173,8 @@ func (c *cache) follow(ctx context.Context, e *cacheEntry) {
 			}
 			return err
 		})
+
+		c.hub.api.discovery.noteFailure(e.GVR, err)
 
 		if apierrors.IsTooManyRequests(err) && throttles < throttleSteps { // as from the watch cache of a CRD that has just changed
 			run.Sleep(ctx, pauseAfter429(err, throttles), nil)

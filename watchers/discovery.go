@@ -6,9 +6,12 @@ import (
 	"sync"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/cluster"
+	"fathom/internal/run"
 )
 
 // discoveryKept is how old a discovery may be for a background read. Scanners ask every minute, so they notice a new kind
@@ -24,11 +27,18 @@ type discovery struct {
 	known  *cluster.Resources
 	until  time.Time
 	asking chan struct{} // closed when the latest request has ended
+
+	replaced chan struct{} // see [Hub.Rediscovered]
+	doubted  chan struct{} // wakes [apiServer.rediscover]
+}
+
+func newDiscovery() *discovery {
+	return &discovery{replaced: make(chan struct{}), doubted: make(chan struct{}, 1)}
 }
 
 // Resources implements Origin. Background reads share one discovery; all others ask anew.
 func (a *apiServer) Resources(ctx context.Context) (*cluster.Resources, error) {
-	d := &a.discovery
+	d := a.discovery
 	readsOf(ctx).listenTo(discoveryResource, target{})
 
 	if isInBackground(ctx) {
@@ -51,7 +61,79 @@ func (a *apiServer) Resources(ctx context.Context) (*cluster.Resources, error) {
 		a.hub.cache.changed(discoveryResource.GroupResource(), nil)
 	}
 
+	// A server that is starting may not have named all of its groups.
+	_, isRecovering := a.hub.RetryAfter()
+	if hasAnswered := err == nil || answered(err); isRecovering && hasAnswered {
+		run.Wake(d.doubted)
+	}
+
 	return known, err
+}
+
+// Rediscovered returns a channel that is closed when the API server next has other resources, or prefers another version
+// of one. It is nil without an API server.
+func (h *Hub) Rediscovered() <-chan struct{} {
+	if h.api == nil {
+		return nil
+	}
+
+	d := h.api.discovery
+	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	return d.replaced
+}
+
+// Preferred returns a resource in the version of the last discovery, or unchanged if that lacks it. It does no I/O.
+func (h *Hub) Preferred(gvr schema.GroupVersionResource) schema.GroupVersionResource {
+	if api, isAPI := h.Origin().(*apiServer); isAPI {
+		if resource, ok := api.discovery.lookup(gvr.GroupResource()); ok {
+			return resource.GVR()
+		}
+	}
+
+	return gvr
+}
+
+func (d *discovery) lookup(resource schema.GroupResource) (cluster.Resource, bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	return d.known.Find(resource)
+}
+
+// noteFailure takes the error of a list or a watch. When a CRD changes, the API server ends its watches. The next one is
+// answered with 404 if its version is no longer served, and otherwise with 410, because the watch cache is new.
+func (d *discovery) noteFailure(gvr schema.GroupVersionResource, err error) {
+	mayHaveChanged := apierrors.IsNotFound(err) || isExpired(err)
+	if !mayHaveChanged || scheme.Scheme.IsGroupRegistered(gvr.Group) {
+		return
+	}
+
+	if resource, ok := d.lookup(gvr.GroupResource()); ok && resource.GVR() == gvr {
+		run.Wake(d.doubted)
+	}
+}
+
+// rediscover asks again whenever the last answer is in doubt, until ctx ends.
+func (a *apiServer) rediscover(ctx context.Context) {
+	const (
+		lag  = time.Second // of discovery behind a CRD
+		rest = 10 * time.Second
+	)
+
+	for {
+		select {
+		case <-a.discovery.doubted:
+		case <-ctx.Done():
+			return
+		}
+
+		if run.Sleep(ctx, lag, nil) {
+			_, _ = a.Resources(ctx) // the last answer stays, and those who need a new one report the failure
+			run.Sleep(ctx, rest, nil)
+		}
+	}
 }
 
 // recent waits for a request that is under way. It returns nil if another is needed.
@@ -82,7 +164,13 @@ func (d *discovery) keep(known *cluster.Resources) (changed bool) {
 	defer d.mu.Unlock()
 
 	isSame := func(a, b cluster.Resource) bool { return a.GVR() == b.GVR() }
-	changed = d.known != nil && known != nil && !slices.EqualFunc(d.known.List, known.List, isSame)
+	if d.known != nil && known != nil {
+		changed = !slices.EqualFunc(d.known.List, known.List, isSame) || len(d.known.Partial) != len(known.Partial)
+	}
+	if changed {
+		close(d.replaced)
+		d.replaced = make(chan struct{})
+	}
 
 	d.known, d.until = known, time.Now().Add(discoveryKept)
 	if known != nil && len(known.Partial) > 0 { // an aggregated server may be back soon

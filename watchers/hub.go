@@ -63,6 +63,7 @@ func NewHub(g *run.Group, cfg *rest.Config, opt Options) (*Hub, error) {
 	}
 	h.api = a
 	h.using.Store(newUsing(a))
+	h.g.Go("rediscovery", a.rediscover)
 	if !opt.DeferHeartbeat {
 		h.StartHeartbeat()
 	}

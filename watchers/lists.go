@@ -55,6 +55,7 @@ func (r *reflector) list(ctx context.Context) error {
 			return err
 		}
 		pg, err := r.fetch(ctx, &opt)
+		r.api.discovery.noteFailure(r.key.GVR, err)
 		switch {
 		case err == nil:
 			r.throttles, tries = 0, 0

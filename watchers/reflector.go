@@ -68,6 +68,7 @@ func (r *reflector) follow(ctx context.Context) error {
 			}
 		}
 		n, lasted, err := r.watch(ctx)
+		r.api.discovery.noteFailure(r.key.GVR, err)
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()

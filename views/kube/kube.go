@@ -46,6 +46,9 @@ func (e *deleted) Is(target error) bool { return target == document.ErrDeleted }
 // FetchObject reads an object and checks that it still has the same UID.
 func FetchObject(ctx context.Context, h *watchers.Hub, o pane.Object) (*unstructured.Unstructured, error) {
 	u, err := h.Object(ctx, o.GVR, o.Namespace, o.Name)
+	if preferred := h.Preferred(o.GVR); apierrors.IsNotFound(err) && preferred != o.GVR { // its CRD may no longer serve that version
+		u, err = h.Object(ctx, preferred, o.Namespace, o.Name)
+	}
 	if err != nil {
 		text := fmt.Sprintf("reading %s %s: %s", o.Kind, document.NameOf(o), cluster.Explain(err))
 		if apierrors.IsNotFound(err) {

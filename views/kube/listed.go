@@ -23,11 +23,29 @@ import (
 
 // newListed opens a resource without typed rows.
 func newListed(env *views.Env, r pane.Ref) (pane.Pane, error) {
-	res, ok := env.Resources().Lookup(r.View)
+	discovered := env.Resources()
+	res, ok := discovered.Lookup(r.View)
 	if !ok {
 		return nil, fmt.Errorf("cannot open %s: the cluster does not serve this resource type", r.View)
 	}
-	return NewResource(env, r, listedKind(res), true)
+
+	p, err := NewResource(env, r, listedKind(res), true)
+	p.discovered = discovered
+
+	return p, err
+}
+
+// followVersion moves the list, and with it the targets of its keys, to the version that the server now prefers.
+func (p *Resource) followVersion() {
+	if p.discovered == nil || p.discovered == p.Env.Resources() {
+		return
+	}
+
+	p.discovered = p.Env.Resources()
+	if res, ok := p.discovered.Find(p.kind.GVR.GroupResource()); ok && kinds.Discovered(res) != p.kind.Resource {
+		p.kind.Resource = kinds.Discovered(res)
+		p.Reopen()
+	}
 }
 
 // listedKind returns the kind for a resource without typed rows. It only has name and age until the server has sent its columns.

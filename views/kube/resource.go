@@ -12,6 +12,7 @@ import (
 
 	"fathom/actions"
 	"fathom/analysis/diagnosis"
+	"fathom/cluster"
 	"fathom/internal/finding"
 	"fathom/keymap"
 	"fathom/theme"
@@ -32,6 +33,8 @@ type Resource struct {
 	of     *parent // whose pods these are, or nil
 	// downPods are the static pods of this node whose rows are corrected.
 	downPods map[string]string
+	// discovered is the discovery whose version of the resource it shows. It is nil for a kind with typed rows.
+	discovered *cluster.Resources
 }
 
 // NewResource returns the pane of a kind. listed means that it has no typed rows, so that its columns come with the first snapshot.
@@ -44,9 +47,13 @@ func NewResource(env *views.Env, r pane.Ref, k Kind, listed bool) (*Resource, er
 		p.uses = NewMeter(*k.Uses)
 		k.Columns = p.uses.beside(k.Columns, env.Theme)
 	}
-	key := watchers.Key{GVR: k.GVR}
-	if k.Namespaced {
-		key.Namespace = r.Namespace
+	rows := func(q feed.Query) *feed.Feed {
+		k.Resource = p.kind.Resource // see followVersion
+		key := watchers.Key{GVR: k.GVR}
+		if k.Namespaced {
+			key.Namespace = r.Namespace
+		}
+		return p.openRows(k, key, q)
 	}
 	var told func([]feed.TableColumn) []list.Column
 	if listed {
@@ -63,7 +70,7 @@ func NewResource(env *views.Env, r pane.Ref, k Kind, listed bool) (*Resource, er
 		Above: func(a draw.Area) int { return p.of.draw(a, env.Theme) },
 		One:   strings.ToLower(k.Kind),
 		Told:  told, Columns: k.columns(env.AsOf), Sort: k.Sort, Desc: k.Desc,
-		Rows:         func(q feed.Query) *feed.Feed { return p.openRows(k, key, q) },
+		Rows:         rows,
 		ExplainsGaps: true,
 		Empty:        p.none, Enter: p.enter, Labels: true, Target: func(r feed.Row) (actions.Target, string) { return TargetOf(k.Resource, r), "" },
 	})
@@ -134,6 +141,7 @@ func (p *Resource) Close() {
 // Sync implements Pane.
 func (p *Resource) Sync() bool {
 	p.syncDownPods()
+	p.followVersion()
 	changed := p.of.sync()
 	return p.metered.Sync() || changed
 }

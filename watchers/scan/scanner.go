@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/cluster"
 	"fathom/internal/coverage"
@@ -49,8 +50,9 @@ type Scanner[T any] struct {
 	// After is called whenever all kinds have had their turn. It may be nil.
 	After func(context.Context)
 
-	running sync.Mutex    // held by Run
-	turn    watchers.Turn // of the hub, in which the results were read
+	running      sync.Mutex      // held by Run
+	turn         watchers.Turn   // of the hub, in which the results were read
+	rediscovered <-chan struct{} // the hub's, as of the last plan
 
 	mu      sync.Mutex
 	wake    chan struct{}
@@ -70,8 +72,8 @@ type Scanner[T any] struct {
 // Result is what a [Scanner] keeps of a kind.
 type Result[T any] struct {
 	Resource cluster.Resource
-	Found    T         // by the last scan that succeeded
-	At       time.Time // when that began; zero if none has
+	Found    T         // by the last scan that succeeded, unless one was forbidden since
+	At       time.Time // when that began; zero without one
 	Err      error     // of the last scan
 	gaps     []coverage.Gap
 }
@@ -180,8 +182,9 @@ func (s *Scanner[T]) discoverIfDue(ctx context.Context) bool {
 			t.outdate()
 		}
 	}
-	plans := s.plans
-	isDue := plans != s.planned || time.Since(s.asked) > scanAgain
+	plans, rediscovered := s.plans, s.Hub.Rediscovered()
+	isDue := plans != s.planned || rediscovered != s.rediscovered || time.Since(s.asked) > scanAgain
+	s.rediscovered = rediscovered
 	s.mu.Unlock()
 
 	if !isDue {
@@ -208,7 +211,17 @@ func (s *Scanner[T]) plan(known *cluster.Resources, err error, plans int) {
 	}
 
 	s.asked, s.err, s.planned = time.Now(), nil, plans
+	before := sets.New[schema.GroupVersionResource]()
+	for _, r := range s.all {
+		before.Insert(r.GVR())
+	}
+
 	s.all, s.hidden = s.kinds(s.known, slices.Sorted(maps.Keys(s.Also)), s.Namespace)
+	for _, r := range s.all {
+		if !before.Has(r.GVR()) { // it may have been read in another version
+			s.task(r.FullName()).hurry()
+		}
+	}
 
 	for name, result := range s.results {
 		if s.hasKind(name) {
@@ -294,6 +307,8 @@ func (s *Scanner[T]) keep(res cluster.Resource, latest Result[T]) {
 
 	if latest.Err == nil {
 		r = latest
+	} else if coverage.LevelOf(latest.Err) == coverage.Forbidden { // nothing would ever correct what was found
+		r = Result[T]{Err: latest.Err, gaps: latest.gaps}
 	} else if !watchers.Away(latest.Err) || r.At.IsZero() { // while the server is away, every list says how old it is
 		r.Err, r.gaps = latest.Err, latest.gaps
 		if s.KeepPartial && coverage.LevelOf(latest.Err) == coverage.NotCollected {

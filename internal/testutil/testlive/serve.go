@@ -20,7 +20,7 @@ import (
 	"fathom/watchers/kinds"
 )
 
-var objectPath = regexp.MustCompile(`^/(?:api|apis/([^/]+))/(v1)(?:/namespaces/([^/]+))?/([^/]+)(?:/([^/]+))?$`)
+var objectPath = regexp.MustCompile(`^/(?:api|apis/([^/]+))/(v\d\w*)(?:/namespaces/([^/]+))?/([^/]+)(?:/([^/]+))?$`)
 
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -135,7 +135,7 @@ func (s *Server) since(wanted watchers.ListOptions, version int) (events []event
 	defer s.mu.Unlock()
 
 	for _, e := range s.log[version:] {
-		if e.gvr != wanted.GVR || !watchers.Selects(wanted.Namespace, e.namespace) {
+		if e.gvr.GroupResource() != wanted.GVR.GroupResource() || !watchers.Selects(wanted.Namespace, e.namespace) {
 			continue
 		}
 		if selected, _ := matches(e.Object); !selected {
@@ -169,6 +169,10 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, wanted watchers.
 	seconds, _ := strconv.Atoi(r.URL.Query().Get("timeoutSeconds"))
 	timeout := time.After(time.Duration(seconds) * time.Second)
 
+	s.mu.Lock()
+	ended := s.ended
+	s.mu.Unlock()
+
 	for {
 		events, latest, changed := s.since(wanted, version)
 		for _, e := range events {
@@ -183,6 +187,8 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, wanted watchers.
 		case <-changed:
 			version = latest
 		case <-timeout:
+			return
+		case <-ended:
 			return
 		case <-r.Context().Done():
 			return

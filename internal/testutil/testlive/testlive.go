@@ -5,6 +5,7 @@ package testlive
 import (
 	"encoding/json"
 	"net/http"
+	"slices"
 	"strconv"
 	"sync"
 	"testing"
@@ -39,6 +40,7 @@ type Server struct {
 	resources     []kinds.Resource
 	log           []event // an event's resourceVersion is its position, from 1
 	changed       chan struct{}
+	ended         chan struct{} // see EndWatches
 	requests      []string
 	lists, atOnce int
 }
@@ -54,7 +56,7 @@ type event struct {
 // Start returns a server with the kinds that the diagnosis needs.
 func Start(t *testing.T) *Server {
 	listener := testclock.Listen(t, 0)
-	s := &Server{t: t, address: listener.Addr().String(), changed: make(chan struct{}), log: make([]event, 1)}
+	s := &Server{t: t, address: listener.Addr().String(), changed: make(chan struct{}), ended: make(chan struct{}), log: make([]event, 1)}
 
 	s.Define("v1", "Pod", "Node", "Namespace", "Event", "Service", "ConfigMap", "Secret", "ServiceAccount", "PersistentVolumeClaim")
 	s.Define("apps/v1", "Deployment", "ReplicaSet", "StatefulSet", "DaemonSet")
@@ -96,6 +98,30 @@ func (s *Server) Define(apiVersion string, names ...string) {
 		gvr, _ := meta.UnsafeGuessKindToResource(schema.FromAPIVersionAndKind(apiVersion, kind))
 		s.resources = append(s.resources, kinds.Resource{GVR: gvr, Kind: kind, Namespaced: kind != "Node" && kind != "Namespace"})
 	}
+}
+
+// MoveGroup serves the kinds of an API group in another version, and no longer in the old one. It ends all watches.
+func (s *Server) MoveGroup(group, version string) {
+	defer s.EndWatches()
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.resources = slices.Clone(s.resources) // requests still read the old ones
+	for i, r := range s.resources {
+		if r.GVR.Group == group {
+			s.resources[i].GVR.Version = version
+		}
+	}
+}
+
+// EndWatches closes the open watches, as a restart behind a load balancer does.
+func (s *Server) EndWatches() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	close(s.ended)
+	s.ended = make(chan struct{})
 }
 
 // Put creates or replaces an object, which is given in YAML.
