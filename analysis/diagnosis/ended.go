@@ -84,6 +84,7 @@ type reading struct {
 	members     []*member
 	gaps        sets.Set[string]
 	aftermathOf func(*Fault) engine.Aftermath
+	isDeleted   func(*Fault) bool // may go through all objects of the kind
 }
 
 func (s *search) read(in watchers.Inputs, members []*member) reading {
@@ -94,7 +95,7 @@ func (s *search) read(in watchers.Inputs, members []*member) reading {
 		}
 	}
 
-	r := reading{now: in.Present(), members: members, gaps: sets.New[string](), aftermathOf: s.AftermathOf}
+	r := reading{now: in.Present(), members: members, gaps: sets.New[string](), aftermathOf: s.AftermathOf, isDeleted: s.deletionsIn(in)}
 	for _, gap := range gaps {
 		if gap.Level != coverage.NotServed {
 			r.gaps.Insert(fmt.Sprint(gap.Resource, gap.Level, gap.ReadIn))
@@ -102,6 +103,31 @@ func (s *search) read(in watchers.Inputs, members []*member) reading {
 	}
 
 	return r
+}
+
+// deletionsIn goes by names, so an object that was deleted and created again counts as repaired.
+func (s *search) deletionsIn(in watchers.Inputs) (isDeleted func(*Fault) bool) {
+	watched := map[watchers.Key]sets.Set[string]{} // filled once, because a whole namespace may have been deleted
+
+	return func(f *Fault) bool {
+		of, _ := f.Object()
+		keys := s.Keys()
+
+		i := slices.IndexFunc(keys, func(key watchers.Key) bool { return key.GVR == of.GVR })
+		if i < 0 {
+			return s.IsUnlisted(f)
+		}
+
+		key := keys[i]
+		if watched[key] == nil {
+			watched[key] = sets.New[string]()
+			for _, row := range in.Rows(key) {
+				watched[key].Insert(watchers.NameOf(row))
+			}
+		}
+
+		return !watched[key].Has(watchers.NameOf(f))
+	}
 }
 
 func (l *ledger) update(r reading) {
@@ -164,12 +190,12 @@ func (known *record) followUp(r reading) (keep bool) {
 	}
 
 	if known.ended == nil || known.ended.Ending.State != state {
-		known.ended = known.entryFor(state, after)
+		known.ended = known.entryFor(state, after, r)
 	}
 	return true
 }
 
-func (known *record) entryFor(state string, after engine.Aftermath) *Entry {
+func (known *record) entryFor(state string, after engine.Aftermath, r reading) *Entry {
 	entry, fault := new(*known.root.Entry), new(*known.root.Fault)
 	entry.Fault, entry.Ending = fault, Ending{State: state, At: known.recoveredAt, LastSeen: known.unresolvedAt}
 	known.root.walk(func(m *member) { entry.was = append(entry.was, m.Entry) })
@@ -178,7 +204,7 @@ func (known *record) entryFor(state string, after engine.Aftermath) *Entry {
 	switch {
 	case state == Unread:
 		headline, health = "unknown since "+figure.Clock(known.unresolvedAt), finding.Unknown
-	case state == Resolved && after.IsGone:
+	case state == Resolved && r.isDeleted(known.root.Fault):
 		headline, health = "deleted after "+known.describeDuration(), finding.Resting
 	case state == Resolved:
 		headline, health = "resolved after "+known.describeDuration(), finding.Resting

@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"fathom/internal/run"
+	"fathom/internal/testutil/testlive"
 	"fathom/internal/testutil/testorigin"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -106,4 +108,51 @@ func TestUnseenEndIsARange(t *testing.T) {
 		o.open()
 		o.expectAfter(time.Minute, 0, "resolved after 10m to 25m")
 	})
+}
+
+func TestEndedIncidentSaysIfItsObjectWasDeleted(t *testing.T) {
+	const (
+		service = `{apiVersion: v1, kind: Service, metadata: {name: api, namespace: shop, creationTimestamp: "1999-01-01T00:00:00Z"},
+			spec: {type: LoadBalancer, clusterIP: 10.96.0.9, ports: [{port: 80}]}, status: {loadBalancer: {ingress: [%s]}}}`
+		release = `{apiVersion: v1, kind: Secret, metadata: {name: sh.helm.release.v1.db.v1, namespace: shop,
+			labels: {owner: helm, name: db, version: "1", status: %s}}}`
+		node = `{apiVersion: v1, kind: Node, metadata: {name: a, creationTimestamp: "1999-01-01T00:00:00Z"},
+			status: {conditions: [{type: Ready, status: %q, lastTransitionTime: "1999-01-01T00:00:00Z"}]}}`
+	)
+
+	for kind, object := range map[string]struct{ broken, repaired string }{
+		"Pod":             {crashingPod, readyPod},
+		"Node":            {fmt.Sprintf(node, "False"), fmt.Sprintf(node, "True")},
+		"Service":         {fmt.Sprintf(service, ""), fmt.Sprintf(service, "{ip: 192.0.2.1}")},
+		"custom resource": {thing(0, "False"), thing(0, "True")},
+		"Helm release":    {fmt.Sprintf(release, "failed"), fmt.Sprintf(release, "deployed")},
+	} {
+		for _, want := range []string{"resolved after", "deleted after"} {
+			t.Run(kind+" "+want, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					server := testlive.Start(t)
+					server.Define("example.com/v1", "Thing0")
+					server.Put(object.broken)
+
+					hub := server.Hub(watchers.Options{})
+					o := &outage{T: t, view: New(hub, nil).Incidents(hub.Group(), Scope{}, &Request{})}
+					defer o.view.Close()
+					o.expectAfter(time.Minute, 1, "")
+
+					if want == "deleted after" {
+						server.Delete(object.broken)
+					} else {
+						server.Put(object.repaired)
+					}
+
+					o.expectAfter(time.Minute, 0, want)
+					for _, ended := range o.view.Ended() {
+						if ended.Cause != Resolved || ended.Ending.State != Resolved {
+							t.Errorf("the cause is %q, and the state %q", ended.Cause, ended.Ending.State)
+						}
+					}
+				})
+			})
+		}
+	}
 }

@@ -51,7 +51,7 @@ func TestResolvedIncidentIsListedLastAndHandedOver(t *testing.T) {
 			t.Fatal("no hand-over")
 		}
 
-		testviews.MustSay(t, page.String(), "2, of which 1 open", `\<img`, "## 2. Pod shop/api: resolved after", "Also affected: Pod shop/web")
+		testviews.MustSay(t, page.String(), "2, of which 1 open", `\<img`, "## 2. Pod shop/api: deleted after", "Also affected: Pod shop/web")
 		if strings.Contains(page.String(), "plainlookingvalue") {
 			t.Errorf("the Secret's value is not masked:\n%s", &page)
 		}

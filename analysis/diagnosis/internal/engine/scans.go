@@ -138,11 +138,10 @@ func reportMissingStatuses(ctx context.Context) (rules.Scanned, error) {
 }
 
 // scanResource reads a kind in its turn. Secrets and ConfigMaps are only of interest as Helm's storage.
-func scanResource(ctx context.Context, s *rules.Facts, r cluster.Resource) (k rules.Scanned, err error) {
+func scanResource(ctx context.Context, s *rules.Facts, r cluster.Resource) (rules.Scanned, error) {
 	for _, storage := range []kinds.Resource{helm.Secrets, helm.ConfigMaps} {
 		if r.FullName() == rules.FullName(storage) {
-			k.Suspects, err = statusrules.ScanReleases(s, storage)(ctx)
-			return k, err
+			return statusrules.ScanReleases(ctx, s, storage)
 		}
 	}
 
@@ -175,15 +174,18 @@ func judgeObjects(ctx context.Context, s *rules.Facts, of kinds.Resource, each f
 		}
 	}
 
+	var present rules.Presence
 	delivered := false
 	err := each(func(o watchers.Object) {
 		delivered = true
+		present.Add(o.GetNamespace(), o.GetName())
 		for _, p := range passes {
 			p.Offer(o)
 		}
 	})
 
 	k := rules.Scanned{At: s.Now, Verdicts: map[string]rules.Versioned{}, Read: coverage.Read{Resource: rules.FullName(of), Err: err}}
+	k.Present = present
 	for _, p := range passes {
 		if p.Finish != nil {
 			p.Finish(ctx, &k)

@@ -62,6 +62,7 @@ type Scanned struct {
 	Reports  map[kinds.ObjectName]*TemplateReport
 	Requests NodeRequests  // see [Facts.ScanRequests]
 	Read     coverage.Read // of the objects that the passes have taken
+	Present  Presence      // these objects, or Helm's releases
 }
 
 // TemplateReport is what is wrong with a template.

@@ -18,21 +18,25 @@ import (
 // helmPatience is how long an installation or an upgrade may take. Helm itself waits for 5 minutes by default.
 const helmPatience = 15 * time.Minute
 
-// ScanReleases returns how to find the Helm releases in a resource whose newest revision has failed or hangs. Their labels tell.
-func ScanReleases(s *rules.Facts, in kinds.Resource) func(context.Context) ([]*rules.Suspect, error) {
-	return func(ctx context.Context) ([]*rules.Suspect, error) {
-		if used, _ := helm.Storage(); used != in { // :helm says why there may be none
-			return nil, nil
-		}
-		var revisions []*kinds.Meta
-		query := watchers.Query{GVR: in.GVR, Namespace: s.Namespace, Labels: "owner=helm", EachNamespace: true}
-		query.From, query.Match = watchers.FromOpenWatch, func(row feed.Row) bool { return kinds.MetaOf(row).Labels.Get("owner") == "helm" }
-		err := s.Hub.List(ctx, query, watchers.AsMetas(func(m *kinds.Meta) { revisions = append(revisions, m) })).Err
-		if len(revisions) > 0 { // of the namespaces that may be read
-			err = rules.IgnoreForbidden(err)
-		}
-		return failedReleases(revisions), err
+// ScanReleases finds the Helm releases in a resource whose newest revision has failed or hangs. Their labels tell.
+func ScanReleases(ctx context.Context, s *rules.Facts, in kinds.Resource) (k rules.Scanned, err error) {
+	if used, _ := helm.Storage(); used != in { // :helm says why there may be none
+		return k, nil
 	}
+	var revisions []*kinds.Meta
+	query := watchers.Query{GVR: in.GVR, Namespace: s.Namespace, Labels: "owner=helm", EachNamespace: true}
+	query.From, query.Match = watchers.FromOpenWatch, func(row feed.Row) bool { return kinds.MetaOf(row).Labels.Get("owner") == "helm" }
+	err = s.Hub.List(ctx, query, watchers.AsMetas(func(m *kinds.Meta) { revisions = append(revisions, m) })).Err
+	if len(revisions) > 0 { // of the namespaces that may be read
+		err = rules.IgnoreForbidden(err)
+	}
+
+	for _, revision := range revisions {
+		k.Present.Add(revision.Namespace, revision.Labels.Get("name"))
+	}
+	k.Suspects = failedReleases(revisions)
+
+	return k, err
 }
 
 func failedReleases(secrets []*kinds.Meta) (found []*rules.Suspect) {
