@@ -135,6 +135,23 @@ func (t *Table) Deleted(ids ...string) {
 	}
 }
 
+// ScrollBack scrolls up if rows that are over, which are sorted last, take the room of others above the screen. A cursor on
+// such a row moves to the first row. It reports whether anything has changed.
+func (t *Table) ScrollBack(isOver func(i int) bool) bool {
+	top, last := t.top, min(t.top+t.visible, t.src.Len())-1
+	if top == 0 || last < top || isOver(0) || !isOver(last) {
+		return false
+	}
+
+	if isOver(t.idx) {
+		t.goTo(0)
+	}
+	t.top = 0
+	t.clampTop()
+
+	return t.top != top
+}
+
 // clampTop keeps the cursor on screen, and the screen within the rows. Before the first Draw, and if there is no room
 // at all, it does nothing.
 func (t *Table) clampTop() {

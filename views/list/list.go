@@ -64,6 +64,8 @@ type Spec struct {
 	Parent func(feed.Row) feed.Row
 	// First selects the row on which the cursor begins, as soon as there is one. It is only for short lists, and may be nil.
 	First func(feed.Row) bool
+	// Over selects the rows at the end that only tell of the past. They never push others out of an unattended list. It may be nil.
+	Over func(feed.Row) bool
 	// Enter opens the selected row.
 	Enter func(feed.Row) tea.Cmd
 	// Target returns a row as the target of an action, or says why no action applies. It is nil if none applies to any row.
@@ -120,6 +122,7 @@ type Pane struct {
 	asOf        time.Time // of the newest query
 	sortedAt    uint64    // of the column by which it sorts; see [Column.Now]
 	moved       time.Time // when the user last pressed a key
+	visited     time.Time // when the user last used the mouse, or came back from another view
 	chosen      bool      // the cursor stays on its row while the list fills: it was put there, or the user has been somewhere else
 	resorted    bool      // the user has asked for another order, and does not see it yet
 	parted      bool      // Shown is only a window of what was seen: the rest was given back
@@ -180,6 +183,9 @@ func (p *Pane) Arrange() {
 func (p *Pane) Open() {
 	if p.feed == nil && p.decl.Usage == "" {
 		p.feed = p.decl.Rows(p.query())
+		if p.chosen && p.decl.Over != nil {
+			p.visited = p.Env.Now()
+		}
 	}
 }
 
@@ -207,6 +213,12 @@ func (p *Pane) Sync() bool {
 	if p.feed == nil {
 		return false
 	}
+
+	changed := p.syncRows()
+	return p.scrollBackIfUnattended() || changed
+}
+
+func (p *Pane) syncRows() bool {
 	if p.laid != p.Env.Layouts { // the user has changed the configuration
 		p.sortAs(p.lay().Sort)
 		p.reorder()
@@ -472,6 +484,7 @@ func (p *Pane) rowAt(y int) (id string, ok bool) {
 // Point selects the row on a line of the pane, for views in which a click opens nothing.
 func (p *Pane) Point(y int) {
 	if id, ok := p.rowAt(y); ok {
+		p.visited = p.Env.Now()
 		p.Table.MoveTo(id)
 	}
 }
@@ -492,7 +505,11 @@ func (p *Pane) FilterError() error {
 }
 
 // Wheel implements Wheeler. It always moves the cursor, even if the view uses the keys for something else.
-func (p *Pane) Wheel(lines int) tea.Cmd { p.Table.Move(lines); return nil }
+func (p *Pane) Wheel(lines int) tea.Cmd {
+	p.visited = p.Env.Now()
+	p.Table.Move(lines)
+	return nil
+}
 
 // Print implements Printer.
 func (p *Pane) Print(wide bool) (views.Printed, bool, error) {
