@@ -28,23 +28,34 @@ const maxParts = 20
 type union struct {
 	src   *source
 	parts []*part
-	total int         // number of namespaces, as far as is known
-	whole atomic.Bool // at least one namespace has been read
+	total int // number of namespaces, as far as is known
 }
 
-// denied is called after an attempt that was denied, or for a resource that does not exist.
+// denied is called after an attempt that was denied, or for a resource that does not exist. Rows that may no longer be read
+// are removed, because nothing would ever correct them.
 func (p *part) denied(ctx context.Context, st feed.State) {
 	s := p.src
 	switch {
 	case p != s.main:
-		// Access is not, or no longer, allowed. Remove the rows, which may be from a time when all namespaces could be
-		// read. Otherwise they would stay for ever.
-		if p.status.isSynced() || s.settled() {
+		if p.status.isSynced() {
 			p.rows.(*partRows).drop()
 		}
-	case st.Phase == feed.Denied && p.namespace == "" && s.namespaced():
-		s.fallBack(ctx)
+	case st.Phase == feed.Denied:
+		if !s.hasFallenBack() {
+			s.store.Clear()
+		}
+		if p.namespace == "" && s.namespaced() {
+			s.fallBack(ctx)
+		}
 	}
+}
+
+// hasFallenBack reports whether parts for single namespaces may be writing to the store.
+func (s *source) hasFallenBack() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	return s.denial != nil
 }
 
 // fallBack starts parts for the namespaces that might be readable and have none yet.
@@ -270,46 +281,17 @@ func (r *partRows) do(f func()) {
 func (r *partRows) Put(row feed.Row)    { r.do(func() { r.Store.Put(row) }) }
 func (r *partRows) Remove(row feed.Row) { r.do(func() { r.Store.Remove(row) }) }
 
-// Replace replaces all rows of the namespace. If this is the first namespace that could be read, it also removes rows
-// of other namespaces that are left from a time when all could be read.
+// Replace replaces all rows of the namespace.
 func (r *partRows) Replace(list []feed.Row) {
 	r.do(func() {
 		r.whole = true
 		r.ReplaceNamespace(r.part.namespace, list)
 	})
-	r.part.src.settle(r.part)
 	r.part.status.whole()
 }
 
 // drop removes the rows of the namespace.
 func (r *partRows) drop() { r.do(func() { r.ReplaceNamespace(r.part.namespace, nil) }) }
-
-// settle removes the rows of namespaces without a part that keeps them, once the first part has read its namespace.
-// Parts that were denied keep none. Parts that are denied later notice it through settled; see denied.
-func (s *source) settle(first *part) {
-	s.mu.Lock()
-	u := s.union
-	if u == nil || !u.whole.CompareAndSwap(false, true) {
-		s.mu.Unlock()
-		return
-	}
-	parts := slices.Clone(u.parts)
-	s.mu.Unlock()
-	names := []string{first.namespace}
-	for _, p := range parts {
-		if phase := p.status.State().Phase; phase != feed.Denied && phase != feed.Unsupported {
-			names = append(names, p.namespace)
-		}
-	}
-	s.store.KeepNamespaces(names)
-}
-
-// settled reports whether at least one part has read its namespace.
-func (s *source) settled() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.union != nil && s.union.whole.Load()
-}
 
 func (r *partRows) Preview(row feed.Row) {
 	r.do(func() {

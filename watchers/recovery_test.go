@@ -18,6 +18,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/testutil/testwatch"
+	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
 
@@ -45,6 +46,37 @@ func TestWhatBeginsARecovery(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", name, got, test.want)
 		}
 	}
+}
+
+func TestRevokedListIsStaleAndThenEmpty(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var isRevoked atomic.Bool
+		api := testwatch.NewAPI(t)
+		api.Handle(vmPath, func(w http.ResponseWriter, r *http.Request) {
+			switch {
+			case isRevoked.Load():
+				testwatch.Fail(w, http.StatusForbidden, metav1.StatusReasonForbidden, "no")
+			case r.URL.Query().Has("watch"):
+				w.(http.Flusher).Flush()
+				<-time.After(time.Second)
+			default:
+				testwatch.Reply(w, vmTable("1", "", "vm"))
+			}
+		})
+
+		list := hubOf(api, Options{}).Open(vmKey(), feed.Query{})
+		testwatch.Eventually(t, list, "listed", testwatch.Live(1))
+		isRevoked.Store(true)
+
+		expectAfter := func(pause time.Duration, phase feed.Phase, rows int) {
+			<-time.After(pause)
+			if shown := list.Snapshot(); shown.State.Phase != phase || shown.Len() != rows {
+				t.Errorf("%d rows, %+v; want %d, %v", shown.Len(), shown.State, rows, phase)
+			}
+		}
+		expectAfter(5*time.Second, feed.Stale, 1)
+		expectAfter(15*time.Second, feed.Denied, 0)
+	})
 }
 
 func TestUnreadyCacheDelaysOnlyItsOwnList(t *testing.T) {

@@ -391,13 +391,12 @@ func (s *Store) ReplaceNamespace(namespace string, list []Row) {
 	s.pokeLocked()
 }
 
-// KeepNamespaces removes the rows of all other namespaces.
-func (s *Store) KeepNamespaces(names []string) {
+// Clear removes all rows. Unlike an empty list, it does not make the store complete.
+func (s *Store) Clear() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for id, old := range s.rows {
-		if !slices.Contains(names, old.GetNamespace()) {
-			s.removeLocked(id)
-		}
+	for id := range s.rows {
+		s.removeLocked(id)
 	}
+	s.pokeLocked()
 }
