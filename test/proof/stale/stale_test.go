@@ -148,7 +148,9 @@ type answer struct {
 
 func (a answer) equals(b answer) bool {
 	lacksSame := a.forbidden == b.forbidden && a.unread == b.unread
-	return slices.Equal(a.names, b.names) && a.column == b.column && lacksSame && a.isCurrent == b.isCurrent
+	hasSameColumn := a.column == b.column || len(a.names) == 0 // without rows, print has no header
+
+	return slices.Equal(a.names, b.names) && hasSameColumn && lacksSame && a.isCurrent == b.isCurrent
 }
 
 var (
