@@ -147,7 +147,8 @@ func (p *part) run(ctx context.Context) {
 		case p.status.isPolling():
 			limit = opt.Poll
 		case st.Phase == feed.Denied || st.Phase == feed.Unsupported:
-			if limit = opt.DeniedRetry; isRecovering {
+			limit = opt.DeniedRetry
+			if isRecovering {
 				limit = min(limit, retryAfter)
 			}
 			p.denied(ctx, st)
