@@ -39,10 +39,6 @@ const settle = 300 * time.Millisecond
 // lineBreak is the pause after which typing counts as a new line, even without Enter.
 const lineBreak = time.Second
 
-// awaited is how long after an action's key its question may open. Until then, keys are meant for the question and not
-// for the view.
-const awaited = time.Second
-
 // attention decides whether keys are meant for a dialog. The zero value is for a dialog that has not been drawn yet.
 type attention struct {
 	question uint64    // number of the current question; 0 before it is drawn

@@ -43,8 +43,7 @@ type dialog struct {
 	list     checklist
 	detail   detailRows
 	heed     attention
-	ahead    []tea.KeyPressMsg // typed before the input could be
-	reads    bool              // its present value is being read
+	reads    bool // its present value is being read
 	cursorX  int
 	cursorY  int
 	scroller
@@ -108,8 +107,8 @@ func (m *Model) confirm(from binding, a pane.ActMsg) tea.Cmd {
 		}
 		m.aside = append(m.aside, d)
 	}
-	d := &dialog{from: from, c: from.shown.Confirm(a), ahead: m.ahead}
-	m.overlay, m.ahead = d, nil
+	d := &dialog{from: from, c: from.shown.Confirm(a)}
+	m.overlay = d
 	switch in := a.Action.Input; {
 	case a.Input != nil: // it has already been given
 		d.c.Value = *a.Input
@@ -282,9 +281,6 @@ func (d *dialog) key(m *Model, k tea.KeyPressMsg) tea.Cmd {
 	}
 	switch now := m.o.Now(); {
 	case d.heed.counts(now):
-	case d.reads && len(d.ahead) < maxAhead:
-		d.ahead = append(d.ahead, k)
-		return nil
 	case d.stage == asking && d.err == "":
 		return d.keyAsking(k)
 	default:

@@ -18,7 +18,8 @@ func (d *dialog) askValue(m *Model) tea.Cmd {
 		return d.prepare(value)
 	}
 	if d.c.Current == nil {
-		return tea.Batch(d.begin(value), d.refusedEarly())
+		d.begin(value)
+		return d.refusedEarly()
 	}
 	d.stage, d.reads = preparing, true
 	return func() tea.Msg {
@@ -29,7 +30,8 @@ func (d *dialog) askValue(m *Model) tea.Cmd {
 				return nil
 			}
 			d.c.Note, d.reads = note, false
-			return d.begin(value)
+			d.begin(value)
+			return nil
 		})
 	}
 }
@@ -91,22 +93,11 @@ func (d *dialog) offer() {
 	}
 }
 
-// maxAhead is how many keys are kept for an input that has not opened yet.
-const maxAhead = 64
-
-// begin lets the user type the action's input. What was typed since the action's key belongs to it.
-func (d *dialog) begin(value string) (cmd tea.Cmd) {
+// begin lets the user type the action's input.
+func (d *dialog) begin(value string) {
 	in := d.c.Action.Input
 	d.stage, d.input = asking, newInput(value)
 	// Existing text is edited. A value that is not valid yet ("etcd-4=https://") has to be completed.
 	d.input.selected = value != "" && !in.Exact && (in.Current == nil || in.Whole) && in.Check(d.c.Targets[0], value) == nil
 	d.offer()
-	ahead := d.ahead
-	d.ahead = nil
-	for _, k := range ahead {
-		if d.stage == asking { // the answer to the question that follows cannot be typed ahead
-			cmd = d.keyAsking(k)
-		}
-	}
-	return cmd
 }

@@ -97,7 +97,7 @@ func TestKeysOfAnEarlierAction(t *testing.T) {
 		Input: &actions.Input{Prompt: "Replicas", Initial: func(actions.Target) string { return "3" }, Check: func(actions.Target, string) error { return nil }}}
 	s.Update(keyPress("ctrl+d"))
 	s.Update(keyPress("7"))
-	s.Update(pane.ToastMsg{Text: safe.Lit("no row is selected")})
+	s.Update(answerMsg{unanswered: s.input.last.unanswered, msg: pane.ToastMsg{Text: safe.Lit("no row is selected")}})
 	s.Update(pane.ActMsg{Action: a, Targets: []actions.Target{{Kind: "Deployment", Name: "web", UID: "web"}}})
 	if got := s.overlay.(*dialog).input.Value(); got != "3" {
 		t.Errorf("the field holds %q", got)

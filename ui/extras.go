@@ -83,7 +83,7 @@ func (o *menu) key(m *Model, k tea.KeyPressMsg) tea.Cmd {
 	switch {
 	case k.String() == "enter":
 		m.overlay = nil
-		return o.all[o.at].Do()
+		return m.expect(o.all[o.at].Do())
 	case k.String() == "esc" || k.String() == "q":
 		m.overlay = nil
 	case b.Intent == keymap.Down:
@@ -93,7 +93,7 @@ func (o *menu) key(m *Model, k tea.KeyPressMsg) tea.Cmd {
 	default:
 		if i := slices.IndexFunc(o.all, func(e pane.Extra) bool { return e.Key == k.String() }); i >= 0 {
 			m.overlay = nil
-			return o.all[i].Do()
+			return m.expect(o.all[i].Do())
 		}
 	}
 	return nil

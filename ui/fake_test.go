@@ -38,11 +38,11 @@ type fakePane struct {
 
 	awaits, trims int
 	next, bulky   bool
-	filterPending bool
+	queryPending  bool
 	answer        func() // runs in the command of Await
 }
 
-func (p *fakePane) IsFilterPending() bool { return p.filterPending }
+func (p *fakePane) IsQueryPending() bool { return p.queryPending }
 
 func (p *fakePane) Bulky() bool    { return p.bulky && p.trims == 0 }
 func (p *fakePane) Trim(next bool) { p.trims, p.next = p.trims+1, next }

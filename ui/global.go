@@ -20,6 +20,12 @@ type globalKey struct {
 	do         func(*Model) tea.Cmd
 }
 
+const (
+	commandIntent   keymap.Intent = "global.command"
+	pluginsIntent   keymap.Intent = "global.plugins"
+	focusBackIntent keymap.Intent = "global.focus-prev"
+)
+
 // The intents that the footer offers for several panes.
 const (
 	focusIntent keymap.Intent = "global.focus-next"
@@ -33,7 +39,7 @@ const (
 func globalKeys() []globalKey {
 	only := func(do func(*Model)) func(*Model) tea.Cmd { return func(m *Model) tea.Cmd { do(m); return nil } }
 	keys := []globalKey{
-		{"global.command", ":", "command", func(m *Model) tea.Cmd { return m.askCommand("") }},
+		{commandIntent, ":", "command", func(m *Model) tea.Cmd { return m.askCommand("") }},
 		{"global.filter", "/", "filter", (*Model).filter},
 		{paletteIntent, "ctrl+a", "palette", (*Model).openPalette},
 		{"global.help", "?", "help", (*Model).help},
@@ -44,7 +50,7 @@ func globalKeys() []globalKey {
 		{"global.history-forward", "]", "forward in view history", func(m *Model) tea.Cmd { return m.replay(+1) }},
 		{"global.last-view", "-", "switch to the last view", (*Model).lastView},
 		{focusIntent, "tab", "next pane", only(func(m *Model) { m.moveFocus(1) })},
-		{"global.focus-prev", "shift+tab", "previous pane", only(func(m *Model) { m.moveFocus(-1) })},
+		{focusBackIntent, "shift+tab", "previous pane", only(func(m *Model) { m.moveFocus(-1) })},
 		{"global.split-right", "|", "split side by side", func(m *Model) tea.Cmd { return m.split(split.SideBySide) }},
 		{"global.split-down", "_", "split top and bottom", func(m *Model) tea.Cmd { return m.split(split.Stacked) }},
 		{"global.close-split", "X", "close the pane", (*Model).closeSlot},
@@ -56,11 +62,11 @@ func globalKeys() []globalKey {
 		{pinIntent, "#", "pin or unpin the linked panes", only((*Model).togglePin)},
 		{tabIntent, `\`, "dashboard: faults, apps or pods", (*Model).cycleTab},
 		{refreshIntent, "ctrl+r", "reconnect and refresh, or log in", (*Model).refreshOrLogIn},
-		{"global.source", "ctrl+o", "switch source: etcd or API server", func(*Model) tea.Cmd {
-			return func() tea.Msg { return pane.CommandMsg{Line: "source.fathom other"} }
+		{"global.source", "ctrl+o", "switch source: etcd or API server", func(m *Model) tea.Cmd {
+			return m.command("source.fathom other", m.failed)
 		}},
 		{forwardIntent, "ctrl+e", "reach etcd through port-forwards", (*Model).forwardEtcd},
-		{"global.plugins", ";", "list plugins and hotkeys", (*Model).openMenu},
+		{pluginsIntent, ";", "list plugins and hotkeys", (*Model).openMenu},
 		{"global.under-way", "!", "show the running operation", only((*Model).showAside)},
 		{"global.redraw", "ctrl+l", "redraw the screen", func(*Model) tea.Cmd { return term.Redraw }},
 		{"global.suspend", "ctrl+z", "suspend fathom", (*Model).suspend},

@@ -178,5 +178,5 @@ func (m *Model) title() string {
 	if id.ReadOnly {
 		s += " [read-only]"
 	}
-	return s
+	return s + m.idle.mark
 }

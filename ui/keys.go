@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	tea "charm.land/bubbletea/v2"
 
@@ -33,7 +32,8 @@ func (m *Model) dispatchKey(k tea.KeyPressMsg) tea.Cmd {
 		return nil
 	}
 	if rest, ok := m.unjoin(k); ok {
-		return tea.Batch(m.key(tea.KeyPressMsg{Code: tea.KeyEscape}), m.key(rest))
+		m.input.queue = slices.Insert(m.input.queue, 0, keystroke{msg: rest, at: m.o.Now()})
+		return m.key(tea.KeyPressMsg{Code: tea.KeyEscape})
 	}
 	name := k.String()
 	if name == "ctrl+c" {
@@ -65,23 +65,12 @@ func (m *Model) dispatchKey(k tea.KeyPressMsg) tea.Cmd {
 	case m.waits():
 		m.whileWaiting(name)
 		return nil
-	case m.o.Now().Before(m.awaited):
-		if m.connects { // a slow line brings the keys for a program together with the one that opens it
-			m.typed, m.typedTo = m.o.Now(), nil
-		}
-		if m.asker != nil && len(m.ahead) < maxAhead {
-			m.ahead = append(m.ahead, k)
-		}
-		if name == "esc" { // it answers the question that is about to open
-			m.awaited, m.declined = time.Time{}, m.awaited
-		}
-		return nil
 	}
 	if e, ok := m.extra(name); ok {
 		m.toast = toastState{}
-		return e.Do()
+		return m.expect(e.Do())
 	}
-	m.asker, m.ahead = nil, nil
+	m.asker = nil
 	b, ok := m.o.Keys.Lookup(m.scopes(), name)
 	if !ok {
 		m.unbound(name)
@@ -99,7 +88,7 @@ func (m *Model) dispatchKey(k tea.KeyPressMsg) tea.Cmd {
 func (m *Model) runBinding(b keymap.Binding) tea.Cmd {
 	cmd := m.do(b)
 	if (b.Writes || b.Connects) && cmd != nil && m.prompt == nil {
-		m.awaited, m.declined, m.connects = m.o.Now().Add(awaited), time.Time{}, b.Connects
+		m.input.last.ownsKeys, m.input.last.connects = true, b.Connects
 		if b.Writes {
 			m.asker = m.pane()
 		}
@@ -148,7 +137,7 @@ func (m *Model) scopes() []keymap.Scope {
 func (m *Model) do(b keymap.Binding) tea.Cmd {
 	if b.Scope != keymap.Global {
 		m.takeLead()
-		return m.focused().shown.Do(m.pane(), b.Intent)
+		return m.expect(m.focused().shown.Do(m.pane(), b.Intent))
 	}
 	for _, k := range globalKeys() {
 		if k.id == b.Intent {
@@ -337,7 +326,7 @@ func (m *Model) commandIn(b binding, line string, failed func(error)) tea.Cmd {
 		return nil
 	}
 	if cmd := b.chosen.Carry(line, b.namespace()); cmd != nil {
-		return b.carry(cmd)
+		return b.carry(m.expect(cmd))
 	}
 	slot := m.root.focusedSlot() // discovery may take a while
 	return m.retrying(func() (tea.Cmd, error) {

@@ -62,25 +62,22 @@ type Model struct {
 	past    []pane.Ref // for the keys "[" and "]"
 	pastAt  int
 
-	prompt   *prompt
-	overlay  overlay       // receives every key, unless it is nil
-	left     bool          // the next key is not for the program in the focused terminal
-	typed    time.Time     // when the last key was typed for a program in a terminal
-	typedTo  pane.Terminal // the program that received it; nil if it had ended or had not begun
-	aside    []*dialog     // hidden dialogs whose action is running, or whose outcome the user has not seen yet
-	toast    toastState
-	leaving  leaving
-	going    *switching // nil unless sources are being opened
-	retries  int        // views that wait for discovery
-	lastKey  string
-	hold     filterHold
-	ahead    []tea.KeyPressMsg // typed after an action's key, before its dialog opened
-	awaited  time.Time         // until then, what the last key asks for may open: a question or a terminal
-	asker    pane.Pane         // the pane whose key asks for a change; nil if the last key did not
-	connects bool              // the last key opens a connection, and what was typed until then is for nobody
-	declined time.Time         // a question that opens before then has already been cancelled with Esc
-	waiting  *pane.WaitMsg     // what the user is waiting for after a key; nil if nothing
-	asked    uint64            // counter for the questions of dialogs
+	prompt  *prompt
+	overlay overlay       // receives every key, unless it is nil
+	left    bool          // the next key is not for the program in the focused terminal
+	typed   time.Time     // when the last key was typed for a program in a terminal
+	typedTo pane.Terminal // the program that received it; nil if it had ended or had not begun
+	aside   []*dialog     // hidden dialogs whose action is running, or whose outcome the user has not seen yet
+	toast   toastState
+	leaving leaving
+	going   *switching // nil unless sources are being opened
+	retries int        // views that wait for discovery
+	lastKey string
+	input   input
+	idle    idleReport
+	asker   pane.Pane     // the pane whose key asks for a change; nil if the last key did not
+	waiting *pane.WaitMsg // what the user is waiting for after a key; nil if nothing
+	asked   uint64        // counter for the questions of dialogs
 
 	loggingIn bool // a credential plugin has the terminal, or is about to
 
@@ -207,7 +204,7 @@ func (m *Model) ticked(chain uint64) tea.Cmd {
 	}
 	m.trim()
 	cmd := m.tick()
-	if more := m.releaseHeldInput(); more != nil {
+	if more := m.deliverInput(); more != nil {
 		cmd = tea.Batch(cmd, more)
 	}
 	if more := m.follow(); more != nil { // a batch allocates, and most ticks have no news
@@ -229,13 +226,6 @@ func (m *Model) update(from binding, msg tea.Msg) tea.Cmd {
 		return nil
 	}
 	m.dirty = true
-	switch msg.(type) {
-	case pane.ActMsg, pane.AskMsg, pane.ToastMsg, pane.PromptMsg, pane.OpenMsg: // this answers the action's key
-		m.awaited = time.Time{}
-		if _, ok := msg.(pane.ActMsg); !ok { // there is no input to which the keys belong
-			m.ahead = nil
-		}
-	}
 	switch msg := msg.(type) {
 	case tea.WindowSizeMsg:
 		m.w, m.h = msg.Width, msg.Height
@@ -319,10 +309,6 @@ func (m *Model) update(from binding, msg tea.Msg) tea.Cmd {
 	case SettingsMsg:
 		return m.set(msg)
 	case pane.ActMsg:
-		if m.o.Now().Before(m.declined) {
-			m.declined = time.Time{}
-			return nil
-		}
 		if m.asker != nil && m.asker != m.pane() { // typed ahead: the key before this one has opened another view
 			m.asker = nil
 			m.Say(pane.ToastMsg{Text: safe.Sprintf("%s: cancelled because another view opened. Go back and press the key again.", msg.Action.Title), Bad: true})

@@ -146,7 +146,6 @@ func (p *palette) key(m *Model, k tea.KeyPressMsg) tea.Cmd {
 func (p *palette) run(m *Model, e *paletteEntry) tea.Cmd {
 	m.toast = toastState{}
 	m.asker = nil
-	m.ahead = nil
 
 	if e.onSelection && m.holdSelection() != p.openedOn {
 		m.Say(pane.ToastMsg{Text: safe.Lit("cancelled: the selection changed while the palette was open"), Bad: true})

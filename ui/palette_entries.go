@@ -48,7 +48,7 @@ func (m *Model) paletteEntries() []*paletteEntry {
 		}
 	}
 	for _, extra := range extras {
-		local = append(local, extraEntry(extra))
+		local = append(local, m.extraEntry(extra))
 	}
 
 	directory := m.directory()
@@ -98,13 +98,13 @@ func commandEntry(named pane.Named) *paletteEntry {
 	return entry
 }
 
-func extraEntry(extra pane.Extra) *paletteEntry {
+func (m *Model) extraEntry(extra pane.Extra) *paletteEntry {
 	return &paletteEntry{
 		key:         cmp.Or(extra.Key, "; "+extra.Name),
 		description: cmp.Or(extra.Help, extra.Name),
 		category:    strings.ToLower(strings.TrimSuffix(extra.Group, "s")),
 		terms:       newSearchTerms([]string{extra.Name}, extra.Group, extra.Help),
-		do:          extra.Do,
+		do:          func() tea.Cmd { return m.expect(extra.Do()) },
 		onSelection: true,
 	}
 }

@@ -170,7 +170,7 @@ func (p *prompt) accept(m *Model) tea.Cmd {
 	value := p.input.Value()
 	if p.ask != nil {
 		m.prompt = nil
-		return p.answered(p.ask.Answer(value))
+		return m.expect(p.answered(p.ask.Answer(value)))
 	}
 	if p.filter != nil {
 		if err := p.filter.SetFilter(value); err != nil {
@@ -179,7 +179,6 @@ func (p *prompt) accept(m *Model) tea.Cmd {
 		}
 		m.source().Memory.Filtered(value, m.source().Private(m.pane().Ref().View, m.pane().Ref().Object))
 		m.prompt = nil
-		m.hold.begin(m.o.Now())
 		return nil
 	}
 	m.prompt = nil

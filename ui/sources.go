@@ -103,6 +103,10 @@ func (b binding) carry(cmd tea.Cmd) tea.Cmd {
 				batch[i] = b.carry(cmd)
 			}
 			return batch
+		case answerMsg:
+			result := msg.msg
+			msg.msg = b.carry(func() tea.Msg { return result })()
+			return msg
 		case pane.MemberMsg:
 			return bindTo(msg.Member, true).carry(msg.Cmd)()
 		case pane.ActMsg, pane.AskMsg, pane.OpenMsg, pane.PaneMsg, pane.WaitMsg, pane.GoneMsg, dialogMsg,

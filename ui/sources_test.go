@@ -136,7 +136,7 @@ func TestLateActionStaysInItsCluster(t *testing.T) {
 	stage := s.pane().(*fakePane).env
 
 	_, reading := s.Update(tea.KeyPressMsg{Code: 'd', Mod: tea.ModCtrl})
-	s.wait(2 * awaited)
+	s.wait(longestHold)
 	s.press("tab")
 	s.run(reading)
 

@@ -92,6 +92,7 @@ func (m *Model) switched(msg switchedMsg) tea.Cmd {
 	switch {
 	case !wanted:
 	case msg.err != nil:
+		m.input.drop() // the keys were meant for the other source
 		m.failed(msg.err)
 	default:
 		m.dropInput(msg.request)
@@ -121,7 +122,7 @@ func (m *Model) dropInput(by *switching) {
 	}
 }
 
-// staying handles a key during a switch. Esc cancels that, and does nothing else. Any key cancels connecting to a
+// staying handles a key that was not held for a switch. Esc cancels that, and does nothing else. Any key cancels connecting to a
 // context, because somebody who continues to work must not be in another cluster a moment later.
 func (m *Model) staying(k tea.KeyPressMsg) (cmd tea.Cmd) {
 	was := m.going

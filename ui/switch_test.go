@@ -42,8 +42,9 @@ func TestConnectingIsSaidUntilTheOutcomeIsKnown(t *testing.T) {
 	if s.run(cmd); s.switchedTo() != "" || s.pane() != before {
 		t.Errorf("after Esc it goes to %q, and shows %v", s.switchedTo(), s.pane().Ref())
 	}
-	// Every other key cancels it too, and still does what it always does.
+	// Once keys are no longer held for it, every other key cancels it too, and still does what it always does.
 	_, cmd = s.Update(pane.ContextMsg{Context: "slow"})
+	s.wait(longestHold)
 	s.press("j")
 	s.mustShow(t, "switch to context")
 	answer <- nil

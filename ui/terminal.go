@@ -103,7 +103,7 @@ func (m *Model) mouse(msg tea.MouseMsg) tea.Cmd {
 		m.focus, m.left = i, false
 		m.takeLead()
 		if c, ok := p.(pane.Clicker); ok {
-			return m.focused().carry(c.Click(e.X, e.Y))
+			return m.focused().carry(m.expect(c.Click(e.X, e.Y)))
 		}
 	}
 	return nil

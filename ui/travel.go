@@ -37,6 +37,11 @@ func timeKeys() []globalKey {
 	}
 }
 
+func isTimeStep(in keymap.Intent) bool {
+	step := keymap.Intent(strings.TrimSuffix(string(in), "-short"))
+	return step == earlierIntent || step == laterIntent
+}
+
 // step moves the focused pane's source in time. Steps that are typed while another moment opens are added up, and
 // taken afterwards: starting over for each would never finish while a key is held down.
 func (m *Model) step(by time.Duration) tea.Cmd {

@@ -11,15 +11,9 @@ import (
 
 // wait tells the user that the answer to a key takes a while.
 func (m *Model) wait(w pane.WaitMsg) tea.Cmd {
-	m.awaited = time.Time{}
-	if m.o.Now().Before(m.declined) { // the user has already pressed Esc
-		m.declined = time.Time{}
-		w.GiveUp()
-		return nil
-	}
 	m.waiting = &w
 	m.Say(pane.ToastMsg{Text: w.Text})
-	return w.Then
+	return m.expect(w.Then)
 }
 
 // waits reports whether the user is still waiting for an answer. The message about it stays until then.

@@ -64,7 +64,7 @@ func TestHostile(t *testing.T) {
 
 	term := c.Open(t, 120, 40, "-c 'pods "+ns+" /hostile'")
 	term.WaitUntil("the name of the cluster", func(s string) bool { return !strings.Contains(s, "not connected yet") }) // it is in the title too
-	title := term.Tmux("display-message", "-p", "#{pane_title}")
+	title := term.Title()
 	term.Tmux("set", "-g", "monitor-bell", "on")
 	check := func(what string, visible ...string) {
 		t.Helper()
@@ -75,7 +75,7 @@ func TestHostile(t *testing.T) {
 				t.Errorf("%s: %U is on the screen:\n%s", what, r, s)
 			}
 		}
-		if got := term.Tmux("display-message", "-p", "#{pane_title}"); got != title {
+		if got := term.Title(); got != title {
 			t.Errorf("%s: the title is %q, was %q", what, got, title)
 		}
 		if strings.Contains(term.Tmux("list-buffers"), "evil") {

@@ -58,8 +58,8 @@ type Filterer interface {
 	SetFilter(expr string) error
 }
 
-// BackgroundFilterer is a Filterer that filters in another goroutine. Once IsFilterPending is false, Sync takes the result.
-type BackgroundFilterer interface{ IsFilterPending() bool }
+// Querier is a pane that filters, sorts or searches in the background. Keys are held until it shows the result.
+type Querier interface{ IsQueryPending() bool }
 
 // Drafter is a Filterer that knows which part of an expression is complete. DraftFilter applies that part, like SetFilter,
 // while the user types.

@@ -288,6 +288,14 @@ func (d *Document) Await() tea.Cmd {
 	return views.Send(pane.PaneMsg{To: d, Msg: views.Then(d.searchOn)})
 }
 
+// IsQueryPending implements pane.Querier. Keys do not wait while the other matches are counted.
+func (d *Document) IsQueryPending() bool {
+	_, isSearching := d.view.Searching()
+	_, matches, _ := d.view.Match()
+
+	return isSearching && matches == 0
+}
+
 func (d *Document) searchOn() tea.Cmd {
 	d.looking = false
 	d.view.SearchOn()

@@ -114,6 +114,8 @@ type Pane struct {
 	desc  bool
 	tag   uint64
 	asked string // tag of the query that Await has to wait for
+	// awaited is the tag of the newest query that the user has asked for, until it is answered.
+	awaited uint64
 	// filtered is the tag of the query with the newest filter, until its rows are shown.
 	filtered string
 	// conditioned are the conditions of the newest query, and lacking is the label or number in them that no row has.
@@ -193,6 +195,7 @@ func (p *Pane) Open() {
 func (p *Pane) Reopen() {
 	if old := p.feed; old != nil {
 		p.feed = p.decl.Rows(p.query())
+		p.awaited = p.tag
 		old.Close()
 	}
 }
@@ -225,12 +228,13 @@ func (p *Pane) syncRows() bool {
 		return true
 	}
 	if p.outdated() {
-		p.requery(false)
+		p.Requery()
 	}
 	s := p.feed.Snapshot()
 	if s == p.seen {
 		return false
 	}
+	p.noteAnswer(s)
 	if p.seen = s; p.decl.Told != nil && len(s.Columns) > 0 && !slices.Equal(s.Columns, p.Shown.Columns) {
 		p.declared = p.decl.Told(s.Columns)
 		p.sortAs(p.lay().Sort)

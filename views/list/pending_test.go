@@ -26,13 +26,13 @@ func TestFilterIsPendingUntilTheFeedAnswers(t *testing.T) {
 	p.Open()
 	defer p.Close()
 
-	if err := p.SetFilter("web"); err != nil || !p.IsFilterPending() {
+	if err := p.SetFilter("web"); err != nil || !p.IsQueryPending() {
 		t.Fatalf("the filter is not pending; error: %v", err)
 	}
 
 	p.Requery() // overtakes the filter's own query
-	p.feed.Build()
-	if p.IsFilterPending() {
+	p.SyncNow()
+	if p.IsQueryPending() {
 		t.Error("the filter is still pending after the feed has answered")
 	}
 }

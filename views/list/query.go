@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -279,8 +280,13 @@ func (p *Pane) Measured() bool {
 	return c != nil && c.Now != nil || p.conditioned != nil && p.conditioned.measured != nil
 }
 
-// requery sends a new query to the feed. narrows means that its result is a subset of the current rows.
+// requery sends a new query, for whose result keys wait. narrows means that this is a subset of the current rows.
 func (p *Pane) requery(narrows bool) {
+	p.awaited = p.tag + 1
+	p.sendQuery(narrows)
+}
+
+func (p *Pane) sendQuery(narrows bool) {
 	if p.feed != nil {
 		before := fmt.Sprint(p.tag)
 		q := p.query()
@@ -294,7 +300,7 @@ func (p *Pane) requery(narrows bool) {
 }
 
 // Requery filters and sorts again, for a view whose cells have changed while its rows have not.
-func (p *Pane) Requery() { p.requery(false) }
+func (p *Pane) Requery() { p.sendQuery(false) }
 
 // answerWait is how long a command waits for the answer to a query.
 const answerWait = 2 * time.Second
@@ -351,9 +357,14 @@ func searchable(f filter.Filter, all []Column) []Column {
 	})
 }
 
-// IsFilterPending implements pane.BackgroundFilterer.
-func (p *Pane) IsFilterPending() bool {
-	return p.feed != nil && p.filtered != "" && !p.hasNewFilter(p.feed.Snapshot())
+// IsQueryPending implements pane.Querier.
+func (p *Pane) IsQueryPending() bool { return p.feed != nil && p.awaited != 0 }
+
+// noteAnswer allows for a later query that has overtaken the awaited one.
+func (p *Pane) noteAnswer(s *feed.Snapshot) {
+	if tag, _ := strconv.ParseUint(s.Tag, 10, 64); s.Gen > 0 && tag >= p.awaited {
+		p.awaited = 0
+	}
 }
 
 // hasNewFilter allows for a later query that has overtaken the filter's own.

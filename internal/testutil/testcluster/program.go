@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -59,27 +60,38 @@ func (r *Recorder) Open(t testing.TB, c *Cluster, args string) *Terminal {
 // LastLine returns the last line of a screen.
 func LastLine(screen string) string { return screen[strings.LastIndexByte(screen, '\n')+1:] }
 
-func prompts(screen string) bool { return strings.HasPrefix(LastLine(screen), ":") }
-
-// Command types a command of fathom after ":", and waits until the texts are on the screen.
-// If fathom gives up on a server that a busy machine holds up, it asks again, as a user would.
+// Command types a command of fathom after ":", and waits until its view has been read and the texts are on the screen.
 func (x *Terminal) Command(line string, see ...string) {
 	x.t.Helper()
-	const undiscovered = ": API discovery " // has not completed, or failed
-	for tries := 3; ; tries-- {
-		x.Type(":")
-		x.WaitUntil("a prompt", func(s string) bool { return prompts(s) && !strings.Contains(s, undiscovered) })
-		x.Line(line)
-		s := x.WaitUntil(fmt.Sprintf("%q after :%s", see, line), func(s string) bool {
-			if prompts(s) { // the command line may contain the texts
-				return tries > 0 && strings.Contains(s, undiscovered)
-			}
-			return containsAll(s, see) || tries > 0 && strings.Contains(s, "✗") && strings.Contains(s, "timed out after")
-		})
-		if !prompts(s) && containsAll(s, see) {
-			return
-		}
-	}
+	x.WaitUntil("fathom", func(string) bool { return x.Tmux("display-message", "-p", "#{alternate_on}") == "1" })
+	x.Act(":"+line+"\r", see...)
+}
+
+// idleKey asks fathom to say in the window title when it is idle; see ui/input_delays.go.
+const idleKey = "\x1b[24;8~"
+
+var idleMark = regexp.MustCompile(` \[idle \d+\]$`)
+
+// Title returns the window title, without the answer to [Terminal.Act].
+func (x *Terminal) Title() string {
+	return idleMark.ReplaceAllString(x.Tmux("display-message", "-p", "#{pane_title}"), "")
+}
+
+// Act types keys for fathom, and waits until they have taken effect or fathom has left the screen. Only then does it look
+// for the texts, so they cannot be left over from before.
+func (x *Terminal) Act(keys string, see ...string) string {
+	x.t.Helper()
+	before := idleMark.FindString(x.Tmux("display-message", "-p", "#{pane_title}", ";", "send-keys", "-l", "--", keys+idleKey))
+
+	x.WaitUntil(fmt.Sprintf("idle after %q", keys), func(string) bool {
+		state := x.Tmux("display-message", "-p", "#{alternate_on} #{pane_title}")
+		mark := idleMark.FindString(state)
+		isIdle := mark != "" && mark != before
+
+		return isIdle || strings.HasPrefix(state, "0")
+	})
+
+	return x.WaitFor(see...)
 }
 
 // AsksYes is on the screen while a dialog waits for a yes.

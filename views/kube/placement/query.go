@@ -80,14 +80,14 @@ func (p *placement) isFiltered() bool {
 	return p.snap.Gen > 0 && p.pic.query.matcher == cmp.Or(p.filtered, p.linked)
 }
 
-// IsFilterPending implements pane.BackgroundFilterer.
-func (p *placement) IsFilterPending() bool {
-	if p.source == nil {
+// IsQueryPending implements pane.Querier. New data does not count.
+func (p *placement) IsQueryPending() bool {
+	if p.source == nil || p.snap.Gen == 0 {
 		return false
 	}
 
-	newest := p.source.Snapshot()
-	return newest.Gen > 0 && newest.Value.query.matcher != cmp.Or(p.filtered, p.linked)
+	shown := p.pic.query
+	return !p.isFiltered() || shown.groupBy != p.groupBy || shown.room != p.lay.room
 }
 
 // ask has the picture built again if the query has changed.
