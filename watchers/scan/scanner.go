@@ -50,7 +50,7 @@ type Scanner[T any] struct {
 	// After is called whenever all kinds have had their turn. It may be nil.
 	After func(context.Context)
 
-	running      sync.Mutex      // held by Run
+	running      chan struct{}   // a semaphore that Run holds
 	turn         watchers.Turn   // of the hub, in which the results were read
 	rediscovered <-chan struct{} // the hub's, as of the last plan
 
@@ -104,8 +104,18 @@ func (s *Scanner[T]) Place(r cluster.Resource) int {
 // Run reads kinds until ctx ends. It calls changed, from any goroutine, when there may be something new. It can be called
 // again, and then goes on where it was.
 func (s *Scanner[T]) Run(ctx context.Context, changed func()) {
-	s.running.Lock() // the call before may not have returned yet
-	defer s.running.Unlock()
+	s.mu.Lock()
+	if s.running == nil {
+		s.running = make(chan struct{}, 1)
+	}
+	s.mu.Unlock()
+
+	select {
+	case s.running <- struct{}{}: // the call before may not have returned yet
+	case <-ctx.Done(): // or a later call has overtaken this one
+		return
+	}
+	defer func() { <-s.running }()
 	defer s.releaseReads(func(string) bool { return true })
 
 	workers, wake := s.Hub.Group(), make(chan struct{}, 1)
