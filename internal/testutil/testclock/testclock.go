@@ -82,8 +82,11 @@ func (c *conn) SetReadDeadline(t time.Time) error {
 func (c *conn) Read(p []byte) (int, error) {
 	for {
 		n, err := c.Conn.Read(p)
-		if !os.IsTimeout(err) || !c.rearmed() {
+		if !os.IsTimeout(err) {
 			return n, err
+		}
+		if !c.rearmed() {
+			return n, os.ErrDeadlineExceeded // bufconn's own error would end a TLS connection, and each request would need a handshake
 		}
 	}
 }
@@ -113,6 +116,7 @@ func Listen(t testing.TB, port int) net.Listener {
 	}
 	l := bufconn.Listen(64 << 10)
 	listeners.Store(strconv.Itoa(addr.Port), l)
+	t.Cleanup(func() { listeners.CompareAndDelete(strconv.Itoa(addr.Port), l) }) // its channels keep the whole bubble in memory
 	return listener{l, addr}
 }
 
