@@ -109,6 +109,8 @@ type Pane struct {
 	previewed bool
 	reserved  reservation
 	drafting  bool // the user is still typing the filter
+	// draftedFrom is the ID of the row that was selected before that, until the final filter is shown.
+	draftedFrom string
 
 	sort  string // key of the column; by namespace and name if empty
 	desc  bool

@@ -204,7 +204,12 @@ func (l *looker) match(r feed.Row, set kinds.Labels) bool {
 // SetFilter implements Filterer.
 func (p *Pane) SetFilter(expr string) error {
 	p.drafting = false
-	return p.setFilter(expr, false)
+	err := p.setFilter(expr, false)
+	if p.filtered == "" {
+		p.draftedFrom = ""
+	}
+
+	return err
 }
 
 // setFilter sets the filter. typing means that its last word may not be complete.
@@ -378,8 +383,26 @@ func (p *Pane) noteFiltered(s *feed.Snapshot) {
 		return
 	}
 
+	p.selectAfterDraft(s)
 	p.Table.Chosen()
 	if awaitsMatch := s.Len() == 0 && s.State.Loading(); !awaitsMatch {
 		p.filtered = ""
+	}
+}
+
+// selectAfterDraft keeps the cursor independent of which unfinished filters were shown, and so of the speed of typing.
+func (p *Pane) selectAfterDraft(s *feed.Snapshot) {
+	if p.draftedFrom == "" {
+		return
+	}
+
+	if _, matches := s.Find(p.draftedFrom); matches {
+		p.Table.MoveTo(p.draftedFrom)
+	} else {
+		p.Table.Top()
+	}
+
+	if !p.drafting {
+		p.draftedFrom = ""
 	}
 }

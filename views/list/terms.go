@@ -229,6 +229,10 @@ func (p *Pane) filteredColumns() []string {
 
 // DraftFilter implements Drafter. Rows do not come and go while a condition is typed whose value, or its unit, is not complete.
 func (p *Pane) DraftFilter(expr string) error {
+	if !p.drafting {
+		p.draftedFrom, _ = p.Table.Cursor()
+	}
+
 	p.drafting = true
 	if filter.HasOption(expr) {
 		return p.setFilter(expr, false)
