@@ -22,6 +22,7 @@ type globalKey struct {
 
 const (
 	commandIntent   keymap.Intent = "global.command"
+	helpIntent      keymap.Intent = "global.help"
 	pluginsIntent   keymap.Intent = "global.plugins"
 	focusBackIntent keymap.Intent = "global.focus-prev"
 )
@@ -42,7 +43,7 @@ func globalKeys() []globalKey {
 		{commandIntent, ":", "command", func(m *Model) tea.Cmd { return m.askCommand("") }},
 		{"global.filter", "/", "filter", (*Model).filter},
 		{paletteIntent, "ctrl+a", "palette", (*Model).openPalette},
-		{"global.help", "?", "help", (*Model).help},
+		{helpIntent, "?", "help", (*Model).help},
 		{previewIntent, "P", "preview", only((*Model).turnPreview)},
 		{"global.back", "esc", "clear the filter or marks, or go back", (*Model).escape},
 		{"global.quit", "q ctrl+c", "go back, or quit from the first view", (*Model).leave},

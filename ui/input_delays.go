@@ -105,7 +105,7 @@ func (m *Model) isDelayed(k keystroke) bool {
 }
 
 // keysOnSelection are the global keys that depend on the focused pane's rows.
-var keysOnSelection = []keymap.Intent{paletteIntent, pluginsIntent, pinIntent, focusIntent, focusBackIntent}
+var keysOnSelection = []keymap.Intent{paletteIntent, helpIntent, pluginsIntent, pinIntent, focusIntent, focusBackIntent}
 
 // affects lets the user leave whatever waits for a server.
 func (m *Model) affects(d delay, k keystroke) bool {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	tea "charm.land/bubbletea/v2"
+	"github.com/charmbracelet/x/ansi"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/internal/run"
@@ -103,8 +104,10 @@ func newKeyScript(seed uint64) string {
 	return script.String()
 }
 
-// age matches what depends on when a view was opened, with the line of the frame around it.
-var age = regexp.MustCompile(`\b\d+s\b|─+`)
+// incidental matches what depends on when rows arrived (ages, and the widths of columns), and the test server's port.
+var incidental = regexp.MustCompile(`(?m)^│ +NAME.*$|\b\d+s\b|:\d{5}\b|[─ ]`)
+
+const slowPause = 450 * time.Millisecond
 
 // playScript returns the last frame. A pause of zero sends the keys in one piece, except that Esc would drop those before it.
 func playScript(t *testing.T, origin *testorigin.Origin, script string, pause time.Duration) (frame string) {
@@ -113,7 +116,8 @@ func playScript(t *testing.T, origin *testorigin.Origin, script string, pause ti
 		d.first.present.env.Hub.Use(distantOrigin{origin.Clone()})
 		d.runFor(3 * time.Second)
 
-		end := time.Now().Add(40 * time.Second)
+		keys := scriptKey.FindAllString(script, -1)
+		end := time.Now().Add(time.Duration(len(keys))*slowPause + 12*time.Second) // all messages have expired
 		drawFor := func(duration time.Duration) {
 			for until := time.Now().Add(duration); time.Now().Before(until); {
 				d.model.View()
@@ -121,7 +125,7 @@ func playScript(t *testing.T, origin *testorigin.Origin, script string, pause ti
 			}
 		}
 
-		for _, name := range scriptKey.FindAllString(script, -1) {
+		for _, name := range keys {
 			for name == "<esc>" && !d.model.IsIdle() && time.Now().Before(end) {
 				d.runFor(time.Millisecond)
 			}
@@ -152,13 +156,13 @@ func TestKeysTypedAtOnceEndLikeKeysTypedSlowly(t *testing.T) {
 		script := newKeyScript(seed)
 
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			slowly := playScript(t, origin, script, 450*time.Millisecond)
+			slowly := playScript(t, origin, script, slowPause)
 			atOnce := playScript(t, origin, script, 0)
 
-			ending := age.ReplaceAllString(slowly, "")
+			ending := incidental.ReplaceAllString(ansi.Strip(slowly), "")
 			endings[ending] = true
 			played++
-			if age.ReplaceAllString(atOnce, "") != ending {
+			if incidental.ReplaceAllString(ansi.Strip(atOnce), "") != ending {
 				t.Errorf("%s\nat once:\n%s\nslowly:\n%s", script, atOnce, slowly)
 			}
 		})
