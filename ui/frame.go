@@ -3,7 +3,6 @@ package ui
 import (
 	"cmp"
 	"fmt"
-	"strings"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
@@ -225,8 +224,8 @@ func stateSpans(s feed.State, th *theme.Theme, now time.Time, room int) (spans [
 		if s.Lacks == coverage.NotServed {
 			word = "not served"
 		}
-		if s.Lacks == coverage.NotCollected && strings.Contains(s.Why, coverage.ErrNotCollected.Error()) { // not: encrypted
-			word = coverage.ErrNotCollected.Error()
+		if s.Collected.Extent == coverage.NoObjects {
+			word = s.Collected.Summary
 		}
 	}
 	// If live, the data is correct but incomplete, such as some namespaces only. Why there cannot be any stands in the pane.

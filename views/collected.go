@@ -2,7 +2,6 @@ package views
 
 import (
 	"fmt"
-	"strings"
 
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
@@ -34,8 +33,8 @@ func IsUncollected(st feed.State) bool {
 
 // WhyUnavailable returns the reason of an Unsupported state. A bare "not collected" gets its resource.
 func WhyUnavailable(st feed.State) string {
-	if IsUncollected(st) && st.Resource != "" && strings.HasPrefix(st.Why, coverage.ErrNotCollected.Error()) {
-		return st.Resource + " were " + st.Why
+	if IsUncollected(st) && st.Resource != "" && st.Collected.Extent == coverage.NoObjects {
+		return st.Resource + " were " + st.Collected.String()
 	}
 
 	return st.Why

@@ -208,7 +208,7 @@ func ReadState(at time.Time, err error) feed.State {
 	case apierrors.IsForbidden(err) && errors.As(err, &denied) && denied.Status().Details != nil && at.IsZero():
 		return feed.State{Phase: feed.Denied, Verb: "read", Resource: denied.Status().Details.Kind, Why: err.Error()}
 	case errors.Is(err, coverage.ErrNotCollected) && apierrors.IsMethodNotSupported(err) && at.IsZero(): // no retry changes that
-		return feed.State{Phase: feed.Unsupported, Why: err.Error(), Lacks: coverage.NotCollected}
+		return feed.State{Phase: feed.Unsupported, Why: err.Error(), Lacks: coverage.NotCollected, Collected: coverage.CollectedOf(err)}
 	case err != nil && at.IsZero():
 		return feed.State{Phase: feed.Connecting, Why: err.Error()}
 	case err != nil:

@@ -76,7 +76,7 @@ func (h *Hub) awaitRows(ctx context.Context, key Key) ([]feed.Row, error) {
 	case level == coverage.NotServed:
 		err = apierrors.NewNotFound(key.GVR.GroupResource(), "")
 	case level == coverage.NotCollected:
-		err = coverage.CollectedOnlyIn(state.Covered, errors.New(state.Why))
+		err = state.Collected.Mark(errors.New(state.Why))
 	case state.Phase != feed.Live:
 		err = errors.New(state.Why)
 	}

@@ -87,8 +87,11 @@ func shorten(err error) string {
 			}
 		}
 	}
-	return strings.Join(strings.Fields(mask.Message(s, maxWhy)), " ") // before lines are joined: the lines of a manifest show what is secret in it
+	return maskedLine(s)
 }
+
+// maskedLine masks before it joins lines: those of a manifest show what is secret in it.
+func maskedLine(s string) string { return strings.Join(strings.Fields(mask.Message(s, maxWhy)), " ") }
 
 // statusCode returns the HTTP status of a server's answer, or 0 if there was none.
 func statusCode(err error) int32 {

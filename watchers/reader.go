@@ -127,7 +127,7 @@ func ListerOf(r Reader) cluster.Lister {
 
 // GapOf describes the outcome of a read for users.
 func GapOf(resource string, err error) coverage.Gap {
-	gap := coverage.Gap{Resource: resource, Level: coverage.LevelOf(err), Covered: coverage.CoveredBy(err), ReadIn: coverage.ReadableBy(err)}
+	gap := coverage.Gap{Resource: resource, Level: coverage.LevelOf(err), Collected: collectedOf(err), ReadIn: coverage.ReadableBy(err)}
 
 	if gap.Level == coverage.Forbidden {
 		gap.Why = "forbidden"
@@ -136,6 +136,14 @@ func GapOf(resource string, err error) coverage.Gap {
 	}
 
 	return gap
+}
+
+// collectedOf masks the cause, as [Explain] does.
+func collectedOf(err error) coverage.Collected {
+	collected := coverage.CollectedOf(err)
+	collected.Cause = maskedLine(collected.Cause)
+
+	return collected
 }
 
 // recordGap leaves out reads that the caller has cancelled, because it had enough.

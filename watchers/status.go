@@ -99,9 +99,15 @@ func (s *status) compute(now time.Time) feed.State {
 	case s.err != nil && isDenied(s.err):
 		return feed.State{Phase: feed.Denied, Since: now, Why: Explain(s.err), Verb: "list", Resource: s.resource, Lacks: s.lacks()}
 	case s.err != nil && isUnsupported(s.err):
-		return feed.State{Phase: feed.Unsupported, Since: now, Why: Explain(s.err), Verb: "list", Resource: s.resource, Lacks: s.lacks()}
+		return feed.State{
+			Phase: feed.Unsupported, Since: now, Why: Explain(s.err), Verb: "list", Resource: s.resource,
+			Lacks: s.lacks(), Collected: collectedOf(s.err),
+		}
 	case !s.synced:
-		return feed.State{Phase: feed.Connecting, Since: now, Why: s.trouble(), Loaded: s.loaded, Resource: s.resource, Lacks: s.lacks()}
+		return feed.State{
+			Phase: feed.Connecting, Since: now, Why: s.trouble(), Loaded: s.loaded, Resource: s.resource,
+			Lacks: s.lacks(), Collected: collectedOf(s.err),
+		}
 	case s.health.Down:
 		since := s.health.LastOK
 		if s.lost.Before(since) && !s.lost.IsZero() && !s.open {
@@ -129,7 +135,7 @@ func (s *status) compute(now time.Time) feed.State {
 	case s.lacking != nil:
 		return feed.State{
 			Phase: feed.Live, Since: now, Why: s.lacking.Error(), Resource: s.resource,
-			Partial: true, Lacks: coverage.NotCollected, Covered: coverage.CoveredBy(s.lacking),
+			Partial: true, Lacks: coverage.NotCollected, Collected: collectedOf(s.lacking),
 		}
 	case s.doubt != "":
 		return feed.State{Phase: feed.Live, Since: now, Why: s.doubt, Partial: true}

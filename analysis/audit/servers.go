@@ -144,9 +144,9 @@ func (e *evidence) serversOf(component string) []*server {
 // staticPodsUnread says why the control plane's pods are not all known, or returns "". A dump may lack only others.
 func (e *evidence) staticPodsUnread() string {
 	for _, gap := range e.gaps {
-		covered := gap.Covered.Has("kube-system")
+		covered := gap.Collected.Covered.Has("kube-system")
 		if e.isOpenShift() {
-			covered = !slices.ContainsFunc(host.Components, func(c string) bool { return !gap.Covered.Has(openShiftPrefix + c) })
+			covered = !slices.ContainsFunc(host.Components, func(c string) bool { return !gap.Collected.Covered.Has(openShiftPrefix + c) })
 		}
 
 		if gap.Resource == string(pods) && covered {

@@ -51,7 +51,7 @@ func inferScaling(entries []*Change) []*Change {
 
 // hidesRollouts reports whether a gap makes a rollout's events look like scaling.
 func hidesRollouts(gap coverage.Gap) bool {
-	return gap.Covered == nil && (gap.Resource == "deployments.apps" || gap.Resource == "replicasets.apps")
+	return gap.Collected.Covered == nil && (gap.Resource == "deployments.apps" || gap.Resource == "replicasets.apps")
 }
 
 // hasCounterpart reports whether another ReplicaSet was scaled together with that of the i-th event.

@@ -110,7 +110,7 @@ func (c *cluster) policyGap(p *pod, decision netpol.Decision) string {
 // lacksPolicies reports whether the NetworkPolicies of a pod's namespace were not collected. The pod may be nil.
 func (c *cluster) lacksPolicies(p *pod) bool {
 	gap := c.Gap(policies)
-	return p != nil && gap.Level == coverage.NotCollected && !gap.Covered.Has(p.Namespace)
+	return p != nil && gap.Level == coverage.NotCollected && !gap.Collected.Covered.Has(p.Namespace)
 }
 
 // doubt makes the hop unknown unless gap is empty. One that would block remains a suspect.

@@ -23,16 +23,6 @@ const (
 // ErrNotCollected is wrapped by the errors of a source for what it cannot provide.
 var ErrNotCollected = errors.New("not collected")
 
-// AsNotCollected marks an error, and keeps its text.
-func AsNotCollected(err error) error { return notCollected{error: err} }
-
-type notCollected struct {
-	error
-	covered *Namespaces
-}
-
-func (e notCollected) Unwrap() []error { return []error{e.error, ErrNotCollected} }
-
 // LevelOf classifies the error of a list.
 func LevelOf(err error) Level {
 	switch {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -12,12 +11,12 @@ import (
 
 // Gap is something that an answer lacks.
 type Gap struct {
-	Resource string
-	Level    Level
-	Why      string      // untrusted text: "forbidden", or the error
-	Optional bool        // even as a failure, it only warns
-	Covered  *Namespaces // see In
-	ReadIn   Readable    // if Forbidden
+	Resource  string
+	Level     Level
+	Why       string    // untrusted text: "forbidden", or the error
+	Optional  bool      // even as a failure, it only warns
+	Collected Collected // if NotCollected
+	ReadIn    Readable  // if Forbidden
 }
 
 // String returns a phrase for a row or a message.
@@ -27,20 +26,16 @@ func (g Gap) String() string { return Describe([]Gap{g}) }
 func (g Gap) Fails() bool { return g.Level == Failed && !g.Optional }
 
 // IsOmission reports whether a dump has no list of the resource here, although nothing is known to have failed.
-func (g Gap) IsOmission() bool { return g.isOfDump() && omission.MatchString(g.Why) }
+func (g Gap) IsOmission() bool {
+	return g.isOfDump() && g.Collected.Extent != SomeObjects && g.Collected.Cause == ""
+}
 
-func (g Gap) isOfDump() bool { return g.Level == NotCollected && collectedExtent.MatchString(g.Why) }
-
-// These are the words of dump.Resource.Lacks, which appends the cause if it knows one. A feed's state keeps only the text.
-var (
-	collectedExtent = regexp.MustCompile(`^(not |only partly )?collected\b`)
-	omission        = regexp.MustCompile(`^(not collected|collected (only in|in only) [^:]+)$`)
-)
+func (g Gap) isOfDump() bool { return g.Level == NotCollected && g.Collected.Extent != "" }
 
 // Describe says what is missing and why, the worst first.
 func Describe(gaps []Gap) string {
 	gaps = slices.Clone(gaps)
-	if len(gaps) > 1 && !slices.ContainsFunc(gaps, func(g Gap) bool { return g.Covered == nil && !g.isOfDump() }) {
+	if len(gaps) > 1 && !slices.ContainsFunc(gaps, func(g Gap) bool { return !g.isOfDump() }) {
 		return describeUncollected(gaps)
 	}
 
@@ -105,9 +100,11 @@ func listByReason(gaps []Gap) string {
 
 	parts := make([]string, len(reasons))
 	for i, why := range reasons {
-		extent, cause, hasCause := strings.Cut(why, ": ")
-		if parts[i] = extent + ": " + strings.Join(resources[why], ", "); hasCause {
-			parts[i] += " (" + cause + ")"
+		collected := gaps[slices.IndexFunc(gaps, func(g Gap) bool { return g.Why == why })].Collected
+
+		parts[i] = collected.Summary + ": " + strings.Join(resources[why], ", ")
+		if collected.Cause != "" {
+			parts[i] += " (" + collected.Cause + ")"
 		}
 	}
 

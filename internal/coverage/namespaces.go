@@ -1,9 +1,6 @@
 package coverage
 
-import (
-	"errors"
-	"slices"
-)
+import "slices"
 
 // Namespaces are those in which a partly collected list is complete, sorted. A pointer to them keeps a [Gap] comparable.
 type Namespaces []string
@@ -18,18 +15,12 @@ func (n *Namespaces) Has(namespace string) bool {
 	return found
 }
 
-// CollectedOnlyIn is [AsNotCollected] for a list that is complete in some namespaces.
-func CollectedOnlyIn(covered *Namespaces, err error) error { return notCollected{err, covered} }
-
 // CoveredBy returns the namespaces in which a list is complete in spite of its error, or nil.
-func CoveredBy(err error) *Namespaces {
-	partial, _ := errors.AsType[notCollected](err)
-	return partial.covered
-}
+func CoveredBy(err error) *Namespaces { return CollectedOf(err).Covered }
 
 // In returns the gap as it applies to one namespace: none, if that was collected.
 func (g Gap) In(namespace string) Gap {
-	if g.Covered.Has(namespace) {
+	if g.Collected.Covered.Has(namespace) {
 		return Gap{}
 	}
 

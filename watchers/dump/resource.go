@@ -41,20 +41,32 @@ func (r *Resource) Lacks(namespace string) error {
 		return nil
 	}
 
-	text := "not collected"
+	collected := coverage.Uncollected(r.Why)
+	collected.Extent, collected.Covered = r.Extent(namespace), &r.Covered
+
 	switch {
-	case namespace == "" && len(r.Covered) > 2:
-		text = "collected in only " + figure.Plural(len(r.Covered), "namespace")
-	case namespace == "" && len(r.Covered) > 0:
-		text = "collected only in " + figure.Some(r.Covered, 2)
-	case r.HasAny(namespace):
-		text = "only partly collected"
-	}
-	if r.Why != "" {
-		text += ": " + r.Why
+	case collected.Extent == coverage.SomeObjects:
+		collected.Summary = "only partly collected"
+	case collected.Extent == coverage.NoObjects:
+	case len(r.Covered) > 2:
+		collected.Summary = "collected in only " + figure.Plural(len(r.Covered), "namespace")
+	default:
+		collected.Summary = "collected only in " + figure.Some(r.Covered, 2)
 	}
 
-	return coverage.CollectedOnlyIn(&r.Covered, errors.New(text))
+	return collected.Err()
+}
+
+// Extent says how much was collected of a namespace or, for "", of the cluster, provided that something is missing there.
+func (r *Resource) Extent(namespace string) coverage.Extent {
+	switch {
+	case namespace == "" && len(r.Covered) > 0:
+		return coverage.SomeNamespaces
+	case r.HasAny(namespace):
+		return coverage.SomeObjects
+	default:
+		return coverage.NoObjects
+	}
 }
 
 // HasAny reports whether there is an object in a namespace or, for "", anywhere.

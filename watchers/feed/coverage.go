@@ -15,7 +15,7 @@ func (s State) Conclusive() bool { return s.Gap("").Level <= coverage.NotServed 
 
 // Gap returns the coverage of a watched resource.
 func (s State) Gap(resource string) coverage.Gap {
-	gap := coverage.Gap{Resource: resource, Level: s.Lacks, Why: s.Why, Covered: s.Covered, ReadIn: s.ReadIn}
+	gap := coverage.Gap{Resource: resource, Level: s.Lacks, Why: s.Why, Collected: s.Collected, ReadIn: s.ReadIn}
 
 	switch {
 	case s.Lacks == coverage.NotCollected:
@@ -56,8 +56,8 @@ func (s State) With(gaps ...coverage.Gap) State {
 
 	switch {
 	case s.Phase == Stale: // why the rows are old matters more
-	case s.Covered != nil && s.Resource != "":
-		s.Why = coverage.Describe(append(gaps, coverage.Gap{Resource: s.Resource, Level: coverage.NotCollected, Why: s.Why}))
+	case s.Collected.Covered != nil && s.Resource != "":
+		s.Why = coverage.Describe(append(gaps, coverage.Gap{Resource: s.Resource, Level: coverage.NotCollected, Why: s.Why, Collected: s.Collected}))
 		s.Resource = ""
 	case s.Partial:
 		s.Why = coverage.Describe(gaps) + "; " + s.Why
@@ -65,6 +65,7 @@ func (s State) With(gaps ...coverage.Gap) State {
 		s.Why = coverage.Describe(gaps)
 	}
 
+	s.Collected = coverage.Collected{Covered: s.Collected.Covered} // the rows now lack more than a part of one list
 	s.Partial = true
 	return s
 }

@@ -32,7 +32,7 @@ type State struct {
 	Since    time.Time // when the phase began; if Stale, when the data was last known to be true
 	Why      string    // untrusted text: an error from a server or the network
 	Verb     string    // if Denied: the verb that was refused
-	Resource string    // unless Live or Stale, and with Covered: the resource as group/resource
+	Resource string    // unless Live or Stale, and with Collected: the resource as group/resource
 	Loaded   int       // if Connecting: objects received so far
 	Doing    string    // if Connecting or Live: what to show instead of the phase, in a word or two
 	// Refining means that all rows are there, and that Doing only adds to what they say.
@@ -45,8 +45,8 @@ type State struct {
 	SomeNamespaces bool
 	// ReadIn are the namespaces that the rows are from, if others are forbidden. The pane's title names them.
 	ReadIn coverage.Readable
-	// Covered are the namespaces in which a list is complete that a dump has only a part of.
-	Covered *coverage.Namespaces
+	// Collected is what a dump or a recording has of the list, if not all.
+	Collected coverage.Collected
 }
 
 // Row is one immutable line of a list. Rows are pointers to small structs. When an object changes, it gets a new Row.

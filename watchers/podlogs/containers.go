@@ -11,7 +11,6 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"fathom/internal/coverage"
 	"fathom/internal/mask"
 	"fathom/internal/run"
 	"fathom/watchers"
@@ -113,7 +112,7 @@ func awaitPods(ctx context.Context, hub *watchers.Hub, opt SetOptions) (*feed.Sn
 	}
 
 	if list.State.Phase != feed.Live {
-		return nil, coverage.AsNotCollected(errors.New("pods: " + list.State.Why))
+		return nil, list.State.Collected.Mark(errors.New("pods: " + list.State.Why))
 	}
 	return list, nil
 }

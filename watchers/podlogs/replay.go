@@ -57,7 +57,8 @@ func OpenReplay(h *watchers.Hub, pod string, opt SetOptions) *Replay {
 
 		found := ReplaySummary{State: feed.State{Phase: feed.Live}}
 		if err := r.run(ctx, pod, &found); err != nil {
-			found.State = feed.State{Phase: feed.Unsupported, Why: watchers.Explain(err), Lacks: coverage.LevelOf(err)}
+			gap := watchers.GapOf("logs", err)
+			found.State = feed.State{Phase: feed.Unsupported, Why: watchers.Explain(err), Lacks: gap.Level, Collected: gap.Collected}
 		}
 		found.Repeats = len(r.repeated) > 0
 		r.summary.Store(&found)
@@ -132,7 +133,7 @@ func (r *Replay) openLogs(ctx context.Context, containers []listedContainer, fou
 	found.Logs = len(logs)
 
 	if len(missing) > 0 {
-		err := fmt.Errorf("logs %w: %s", coverage.ErrNotCollected, figure.Some(missing, 1))
+		err := fmt.Errorf("logs %w: %s", coverage.Uncollected("").Err(), figure.Some(missing, 1))
 		if len(logs) == 0 {
 			return nil, err
 		}

@@ -74,7 +74,7 @@ func (l Lists) gapOf(watch Watch) coverage.Gap {
 	case watch.undiscovered != "":
 		return coverage.Gap{Resource: watch.Resource, Level: coverage.Failed, Why: watch.undiscovered}
 	case watch.uncollected:
-		return coverage.Gap{Resource: watch.Resource, Level: coverage.NotCollected, Why: coverage.ErrNotCollected.Error()}
+		return watchers.GapOf(watch.Resource, coverage.ErrNotCollected)
 	case !watch.isServed():
 		return coverage.Gap{Resource: watch.Resource, Level: coverage.NotServed, Why: "not served"}
 	case l.once != nil:
@@ -114,7 +114,8 @@ func (l Lists) stateOf(watch Watch) feed.State {
 	case watch.undiscovered != "":
 		return feed.State{Phase: feed.Connecting, Why: watch.undiscovered, Lacks: coverage.Failed}
 	case watch.uncollected:
-		return feed.State{Phase: feed.Unsupported, Resource: watch.Resource, Why: coverage.ErrNotCollected.Error(), Lacks: coverage.NotCollected}
+		gap := l.gapOf(watch)
+		return feed.State{Phase: feed.Unsupported, Resource: watch.Resource, Why: gap.Why, Lacks: gap.Level, Collected: gap.Collected}
 	case !watch.isServed():
 		return feed.State{Phase: feed.Unsupported, Resource: watch.Resource, Why: "this cluster does not serve " + watch.Resource}
 	default:

@@ -11,7 +11,7 @@ import (
 // has a row is complete. A failed list may have ended anywhere.
 func (l Lists) UnreadNamespaces(resource string) func(namespace string) bool {
 	unread := l.Unread(resource)
-	covered := l.Gap(resource).Covered
+	covered := l.Gap(resource).Collected.Covered
 	complete := map[string]bool{}
 
 	if gap := l.Gap(resource); gap.Level == coverage.Forbidden {

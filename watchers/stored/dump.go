@@ -15,6 +15,7 @@ import (
 	"fathom/backup/snapfile"
 	"fathom/cluster"
 	"fathom/cluster/discover"
+	"fathom/internal/coverage"
 	"fathom/watchers/dump"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/versions"
@@ -121,7 +122,7 @@ func (o *Origin) Lacks(of schema.GroupResource, namespace string) error {
 	}
 }
 
-var errNotCollected = unsupported("not collected")
+var errNotCollected = uncollected(coverage.Uncollected(""))
 
 // collected is [Origin.resource] for a dump. It fails if nothing of the resource was collected in the namespace.
 func (o *Origin) collected(ctx context.Context, gvr schema.GroupVersionResource, namespace string) (*resource, error) {
@@ -132,7 +133,7 @@ func (o *Origin) collected(ctx context.Context, gvr schema.GroupVersionResource,
 	case in == nil:
 		return nil, lacks
 	case lacks != nil && !in.HasAny(namespace) && (namespace != "" || len(in.Covered) == 0):
-		return nil, unsupported(lacks.Error())
+		return nil, uncollected(coverage.CollectedOf(lacks))
 	}
 
 	r := &resource{Resource: in.Resource}
@@ -142,7 +143,8 @@ func (o *Origin) collected(ctx context.Context, gvr schema.GroupVersionResource,
 	}
 
 	if gvr.Version != "" && gvr.Version != in.Version && !r.alike && in.HasAny(namespace) {
-		return nil, unsupported(fmt.Sprintf("collected in unsupported API version %s", in.GVK().GroupVersion()))
+		summary := fmt.Sprintf("collected in unsupported API version %s", in.GVK().GroupVersion())
+		return nil, uncollected(coverage.Collected{Extent: coverage.SomeObjects, Summary: summary})
 	}
 	return r, nil
 }

@@ -27,7 +27,7 @@ type keptStore struct {
 	connected bool
 }
 
-var errOnlyMetadata = unsupported("not collected: only the metadata of Secrets is kept")
+var errOnlyMetadata = uncollected(coverage.Uncollected("only the metadata of Secrets is kept"))
 
 func (s keptStore) origin() *Origin { return newOrigin(s.from.Name, &s, nil) }
 
@@ -144,7 +144,7 @@ func (o *Origin) keptResource(ctx context.Context, gvr schema.GroupVersionResour
 	}
 
 	if lacks := state.Lacks(name, namespace); lacks != nil && (namespace != "" || coverage.CoveredBy(lacks) == nil) {
-		return nil, unsupported(lacks.Error())
+		return nil, uncollected(coverage.CollectedOf(lacks))
 	}
 
 	r := &resource{Resource: all[i]}

@@ -402,10 +402,18 @@ func timeOf(value []byte) time.Time {
 }
 
 // unsupported is an error that makes a source say that it is not available, and why.
-func unsupported(why string) error {
+func unsupported(why string) error { return coverage.AsNotCollected(methodNotSupported(why)) }
+
+// uncollected is [unsupported] for a list that a dump or a recording lacks. No namespace of such a list is complete.
+func uncollected(collected coverage.Collected) error {
+	collected.Covered = nil
+	return collected.Mark(methodNotSupported(collected.String()))
+}
+
+func methodNotSupported(why string) error {
 	err := apierrors.NewMethodNotSupported(schema.GroupResource{}, "")
 	err.ErrStatus.Message = why
-	return coverage.AsNotCollected(err)
+	return err
 }
 
 var errCompacted = watchers.ErrCompacted

@@ -260,13 +260,10 @@ func (s *State) Lacks(resource, namespace string) error {
 	case known.Has("") || known.Has(namespace):
 		return nil
 	case len(known) > 0:
-		return coverage.CollectedOnlyIn(&known, errors.New("collected only in "+figure.Some(known, 3)))
+		return coverage.Collected{Extent: coverage.SomeNamespaces, Covered: &known, Summary: "collected only in " + figure.Some(known, 3)}.Err()
 	}
 
-	if why := cmp.Or(c.unkept.why, s.whyLost(c, namespace), s.whyLost(c, "")); why != "" {
-		return fmt.Errorf("%w: %s", coverage.ErrNotCollected, why)
-	}
-	return coverage.ErrNotCollected
+	return coverage.Uncollected(cmp.Or(c.unkept.why, s.whyLost(c, namespace), s.whyLost(c, ""))).Err()
 }
 
 func (s *State) whyLost(c *collection, namespace string) string {
@@ -289,7 +286,7 @@ type Item struct {
 }
 
 // ErrDropped is the error for a version that did not fit the store's size.
-var ErrDropped = fmt.Errorf("%w: dropped at the size limit", coverage.ErrNotCollected)
+var ErrDropped = coverage.Uncollected("dropped at the size limit").Err()
 
 // Value reads the object. The caller must not modify it.
 func (i Item) Value() ([]byte, error) {

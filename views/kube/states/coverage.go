@@ -11,6 +11,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/cluster"
+	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/keymap"
 	"fathom/theme"
@@ -38,19 +39,15 @@ const (
 	ofResource = "resource"
 )
 
-// extent is how much of a resource or a file is there.
-type extent string
-
+// The rows also have these extents, which no gap has.
 const (
-	unparsed       extent = "not parsed"
-	allCollected   extent = "complete"
-	someNamespaces extent = "namespaces"
-	someObjects    extent = "partly"
-	noneCollected  extent = "not collected"
+	unparsed     coverage.Extent = "not parsed"
+	allCollected coverage.Extent = "complete"
 )
 
-var extentStyles = map[extent]theme.Style{
-	unparsed: theme.Bad, allCollected: theme.Good, someNamespaces: theme.Warn, someObjects: theme.Warn, noneCollected: theme.Dim,
+var extentStyles = map[coverage.Extent]theme.Style{
+	unparsed: theme.Bad, allCollected: theme.Good,
+	coverage.SomeNamespaces: theme.Warn, coverage.SomeObjects: theme.Warn, coverage.NoObjects: theme.Dim,
 }
 
 // coverageRow is the whole dump, a resource, or a file that could not be parsed.
@@ -59,7 +56,7 @@ type coverageRow struct {
 	of, name   string
 	kind       string
 	objects    int
-	extent     extent
+	extent     coverage.Extent
 	namespaces []string // that are complete, unless all are
 	why        string
 }
@@ -69,7 +66,7 @@ func (r *coverageRow) GetNamespace() string { return "" }
 func (r *coverageRow) GetName() string      { return r.name }
 
 // isCounted is false if 0 would claim that there are no objects.
-func (r *coverageRow) isCounted() bool { return r.extent != noneCollected && r.extent != unparsed }
+func (r *coverageRow) isCounted() bool { return r.extent != coverage.NoObjects && r.extent != unparsed }
 
 // rank puts problems first, and then what there is to see.
 func (r *coverageRow) rank() int {
@@ -78,9 +75,9 @@ func (r *coverageRow) rank() int {
 
 func (r *coverageRow) extentText() string {
 	switch r.extent {
-	case someNamespaces:
+	case coverage.SomeNamespaces:
 		return figure.Plural(len(r.namespaces), "namespace")
-	case someObjects:
+	case coverage.SomeObjects:
 		return "partial"
 	default:
 		return string(r.extent)
@@ -94,26 +91,13 @@ func (r *coverageRow) detail() string {
 	}
 
 	switch r.extent {
-	case someNamespaces:
+	case coverage.SomeNamespaces:
 		parts = append(parts, "complete in "+strings.Join(r.namespaces, ", "))
-	case someObjects:
+	case coverage.SomeObjects:
 		parts = append(parts, "objects may be missing")
 	}
 
 	return strings.Join(parts, "; ")
-}
-
-func extentOf(r *dump.Resource) extent {
-	switch {
-	case r.Complete:
-		return allCollected
-	case len(r.Covered) > 0:
-		return someNamespaces
-	case len(r.Objects) > 0:
-		return someObjects
-	default:
-		return noneCollected
-	}
 }
 
 func countObjects(d *dump.Dump) (n int) {
@@ -132,8 +116,9 @@ func listCoverage(d *dump.Dump) []feed.Row {
 	}
 
 	for _, r := range d.Resources {
-		row := &coverageRow{index: len(rows), of: ofResource, name: r.FullName(), kind: r.Kind, objects: len(r.Objects), extent: extentOf(r)}
+		row := &coverageRow{index: len(rows), of: ofResource, name: r.FullName(), kind: r.Kind, objects: len(r.Objects), extent: allCollected}
 		if !r.Complete {
+			row.extent = r.Extent("")
 			row.namespaces = r.Covered
 			row.why = r.Why
 		}

@@ -76,7 +76,7 @@ func (j *Index) ReadFirstPage(ctx context.Context, r watchers.Reader, q watchers
 // Missing returns the gap of the first resource that could not be listed in a namespace, or none. Loading is no gap.
 func (j *Index) Missing(namespace string, resources ...schema.GroupVersionResource) coverage.Gap {
 	for _, resource := range resources {
-		if u, ok := j.Unread[resource]; ok && !u.Loading && !u.Covered.Has(namespace) {
+		if u, ok := j.Unread[resource]; ok && !u.Loading && !u.Collected.Covered.Has(namespace) {
 			return u.Gap
 		}
 	}

@@ -196,7 +196,7 @@ func byController(j *rules.Index, w *kinds.WorkloadRow, pods []*kinds.PodRow, no
 	since := rules.Earlier(w.Changed, w.Down)
 	missing := fmt.Sprintf("%d of %s", w.Desired-w.Ready, figure.IsAre(int(w.Desired), "pod"))
 	unread, blind := j.Unread[kinds.Pods()]
-	blind = blind && !unread.Covered.Has(w.Namespace)
+	blind = blind && !unread.Collected.Covered.Has(w.Namespace)
 
 	switch {
 	case w.Problem != "":
