@@ -77,18 +77,8 @@ type Covered struct {
 // Gap is a log, or a list of pods, that was not read.
 type Gap struct {
 	Of, Why string
-	Kind    GapKind
+	Level   coverage.Level // NotServed if there is no such log, so that no lines are missing
 }
-
-// GapKind says whether lines are missing because of a [Gap].
-type GapKind uint8
-
-// The kinds of gaps.
-const (
-	NoLog GapKind = iota
-	NotCollected
-	Failed
-)
 
 // Covered may be called at any time.
 func (s *Scan) Covered() Covered {
@@ -139,11 +129,11 @@ func (s *Scan) Run(ctx context.Context, owner *run.Group) {
 func (s *Scan) plan(ctx context.Context, target *Target) (jobs []scanJob) {
 	list, err := target.list(ctx)
 	if err != nil {
-		s.addGap(Gap{Of: target.Context, Why: watchers.Explain(err), Kind: Failed})
+		s.addGap(Gap{Of: target.Context, Why: watchers.Explain(err), Level: coverage.Failed})
 		return nil
 	}
 	if list.state.Partial {
-		s.addGap(Gap{Of: target.Context, Why: list.state.Why, Kind: NotCollected})
+		s.addGap(Gap{Of: target.Context, Why: list.state.Why, Level: coverage.NotCollected})
 	}
 
 	pods := map[string]bool{}
@@ -246,15 +236,15 @@ func (s *Scan) addGap(gap Gap) { s.cover(func(c *Covered) { c.Gaps = append(c.Ga
 func gapOf(name string, err error) Gap {
 	switch {
 	case errors.Is(err, errNotStarted), errors.Is(err, errNoPreviousRun), errors.Is(err, errRemoved):
-		return Gap{name, err.Error(), NoLog}
+		return Gap{name, err.Error(), coverage.NotServed}
 	case errors.Is(err, coverage.ErrNotCollected):
-		return Gap{name, "logs not collected", NotCollected}
+		return Gap{name, "logs not collected", coverage.NotCollected}
 	case apierrors.IsForbidden(err):
-		return Gap{name, "forbidden: needs `get` on pods/log", Failed}
+		return Gap{name, "forbidden: needs `get` on pods/log", coverage.Failed}
 	case errors.Is(err, context.Canceled):
-		return Gap{name, "cancelled", Failed}
+		return Gap{name, "cancelled", coverage.Failed}
 	default:
-		return Gap{name, watchers.Explain(err), Failed}
+		return Gap{name, watchers.Explain(err), coverage.Failed}
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"fathom/internal/coverage"
 	"fathom/internal/run"
 )
 
@@ -44,7 +45,7 @@ func TestAContainerWithoutALogIsNoFailure(t *testing.T) {
 		`container "app" in pod "web" is terminated`:                        errRemoved,
 		`container "app" in pod "web" is not available`:                     errRemoved,
 	} {
-		if got := gapOf("web/app", classifyRefusal(apierrors.NewBadRequest(message))); got != (Gap{"web/app", want.Error(), NoLog}) {
+		if got := gapOf("web/app", classifyRefusal(apierrors.NewBadRequest(message))); got != (Gap{"web/app", want.Error(), coverage.NotServed}) {
 			t.Errorf("%s: %+v", message, got)
 		}
 	}

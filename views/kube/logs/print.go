@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/internal/run"
 	"fathom/ui/pane"
@@ -100,11 +101,11 @@ func (p *logsPane) printOnce(ctx context.Context, o PrintOptions, out *recordWri
 	}
 
 	covered := scan.Covered()
-	describe := func(kinds ...podlogs.GapKind) []string { return describeGaps(covered.Gaps, math.MaxInt, kinds...) }
+	describe := func(levels ...coverage.Level) []string { return describeGaps(covered.Gaps, math.MaxInt, levels...) }
 
-	warnings, failures := describe(podlogs.NoLog, podlogs.NotCollected), describe(podlogs.Failed)
+	warnings, failures := describe(coverage.NotServed, coverage.NotCollected), describe(coverage.Failed)
 	if covered.Read == 0 && covered.Containers > 0 {
-		warnings, failures = describe(podlogs.NoLog), describe(podlogs.NotCollected, podlogs.Failed)
+		warnings, failures = describe(coverage.NotServed), describe(coverage.NotCollected, coverage.Failed)
 	}
 
 	if covered.Pods == 0 && len(failures) == 0 {

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/views/kube"
 	"fathom/watchers/podlogs"
@@ -27,11 +28,11 @@ func (p *logsPane) newScan() *podlogs.Scan {
 	return scan
 }
 
-// describeGaps returns a text for each cause among the gaps of some kinds, which names at most some containers.
-func describeGaps(gaps []podlogs.Gap, names int, kinds ...podlogs.GapKind) (texts []string) {
+// describeGaps returns a text for each cause among the gaps of some levels, which names at most some containers.
+func describeGaps(gaps []podlogs.Gap, names int, levels ...coverage.Level) (texts []string) {
 	byCause := map[string][]string{}
 	for _, gap := range gaps {
-		if slices.Contains(kinds, gap.Kind) {
+		if slices.Contains(levels, gap.Level) {
 			byCause[gap.Why] = append(byCause[gap.Why], gap.Of)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/theme"
@@ -150,11 +151,11 @@ func (s *logSearch) describeGaps(covered podlogs.Covered) {
 	gaps := slices.Clone(covered.Gaps)
 	for writer := range s.live.writers.all {
 		if s.scan.IsGone(writer.context, writer.namespace, writer.pod) {
-			gaps = append(gaps, podlogs.Gap{Of: writer.pod + "/" + writer.container, Why: "pods that are gone (Esc has their lines)", Kind: podlogs.Failed})
+			gaps = append(gaps, podlogs.Gap{Of: writer.pod + "/" + writer.container, Why: "pods that are gone (Esc has their lines)", Level: coverage.Failed})
 		}
 	}
 
-	s.unread, s.noLog = describeGaps(gaps, 1, podlogs.NotCollected, podlogs.Failed), describeGaps(gaps, 1, podlogs.NoLog)
+	s.unread, s.noLog = describeGaps(gaps, 1, coverage.NotCollected, coverage.Failed), describeGaps(gaps, 1, coverage.NotServed)
 }
 
 func (s *logSearch) state() feed.State {
