@@ -269,7 +269,7 @@ func TestHealth(t *testing.T) {
 	}
 	dead := open(t, options(t, ca.kubeconfig("https://"+hanging(t)))).Kube()
 	began := time.Now()
-	if err := dead.Probe(t.Context()); Classify(err) != FaultTimeout {
+	if err := dead.Probe(t.Context()); causeOf(err) != causeTimeout {
 		t.Error(err)
 	}
 	testclock.Limit(t, "the probe", time.Since(began), 3*ProbeTimeout)
@@ -364,7 +364,7 @@ func TestMembers(t *testing.T) {
 		t.Errorf("%v, %v", r, err)
 	}
 	began := time.Now()
-	if _, err := e.Members()[1].Status(t.Context()); err == nil || Classify(err) != FaultRefused {
+	if _, err := e.Members()[1].Status(t.Context()); err == nil || causeOf(err) != causeRefused {
 		t.Error(err)
 	}
 	testclock.Limit(t, "the refusal", time.Since(began), 2*StatusTimeout)

@@ -208,7 +208,7 @@ func (e *Etcd) warmUp(ctx context.Context) error {
 		_, err := m.maint.Status(ctx, &pb.StatusRequest{})
 		return struct{}{}, err
 	}) {
-		if a.Err == nil || Classify(a.Err).Denied() {
+		if a.Err == nil || IsDenied(a.Err) {
 			answered = true
 			time.AfterFunc(StatusTimeout, cancel)
 		}
@@ -219,7 +219,7 @@ func (e *Etcd) warmUp(ctx context.Context) error {
 
 	for _, m := range e.Members() { // gRPC's errors do not say that a certificate was rejected
 		_, err := e.Handshake(ctx, m.Endpoint)
-		if slices.Contains([]Fault{FaultUnknownCA, FaultExpired, FaultWrongName, FaultClientCert, FaultNotTLS}, Classify(err)) {
+		if slices.Contains([]*cause{causeUnknownCA, causeExpired, causeWrongName, causeClientCert, causeNotTLS}, causeOf(err)) {
 			return errors.New(Explain(err))
 		}
 	}

@@ -68,7 +68,7 @@ func (e *Etcd) FindPrefix(ctx context.Context) string {
 		case a.Err == nil && a.Said != "":
 			p.found(a.Said)
 			return e.Prefix()
-		case a.Err == nil || Classify(a.Err).Denied():
+		case a.Err == nil || IsDenied(a.Err):
 			answered = true
 			time.AfterFunc(recognizeGrace, cancel) // another member may have data that this one lacks
 		}

@@ -2,14 +2,14 @@ package cluster
 
 import (
 	"errors"
+	"slices"
 	"strings"
 
 	"fathom/cluster/credentials"
 )
 
-// Failure says why a server cannot be asked, in the terms that the header, panes, commands and actions share. A [Fault] is
-// the cause in detail. The values appear in JSON. The zero value stands for no error, and for one that only concerns its
-// request, such as a conflict.
+// Failure says why a server cannot be asked, in the terms that the header, panes, commands and actions share. The values
+// appear in JSON. The zero value stands for no error, and for one that only concerns its request, such as a conflict.
 type Failure string
 
 // The failures.
@@ -31,23 +31,28 @@ func FailureOf(err error) Failure {
 		return Unreachable
 	}
 
-	switch Classify(err) {
-	case FaultUnauthorized, FaultClientCert, FaultAccount, FaultNoAccount:
-		return LoginNeeded
-	case FaultForbidden, FaultReadOnly:
-		return Forbidden
-	case FaultThrottled:
-		return Throttled
-	case FaultNotServed:
-		return NotServed
-	case FaultUnreachable, FaultUnknownCA, FaultExpired, FaultWrongName, FaultNotTLS:
-		return Unreachable
-	case FaultRefused, FaultTimeout, FaultLost, FaultServer, FaultStorage:
-		return Down
-	default:
-		return ""
-	}
+	return causeOf(err).failure
 }
+
+// IsDenied reports whether the server answered, but rejected the user.
+func IsDenied(err error) bool {
+	return slices.Contains([]*cause{causeUnauthorized, causeForbidden, causeAccount, causeNoAccount}, causeOf(err))
+}
+
+// IsAccountRejected reports whether etcd has rejected the user or the password.
+func IsAccountRejected(err error) bool { return causeOf(err) == causeAccount }
+
+// IsAccountRequired reports whether etcd requires authentication, and no user was given.
+func IsAccountRequired(err error) bool { return causeOf(err) == causeNoAccount }
+
+// IsTimeout reports whether no answer came in time. It is false if gRPC's deadline error names a failed connection.
+func IsTimeout(err error) bool { return causeOf(err) == causeTimeout }
+
+// IsConnectionLost reports whether a connection broke.
+func IsConnectionLost(err error) bool { return causeOf(err) == causeLost }
+
+// IsStorageFailure reports whether the API server answers, but its etcd does not serve it.
+func IsStorageFailure(err error) bool { return causeOf(err) == causeStorage }
 
 // IsProxyError reports whether the connection to a proxy has failed, which says nothing about the server behind it.
 func IsProxyError(err error) bool { return err != nil && strings.Contains(err.Error(), "proxyconnect") }

@@ -168,7 +168,7 @@ func TestPluginErrors(t *testing.T) {
 			if err == nil || !strings.Contains(Explain(err), tc.want) || strings.Contains(err.Error(), "SECRET") || strings.Contains(err.Error(), "\x1b") {
 				t.Errorf("%v; want %q", err, tc.want)
 			}
-			if f := Classify(err); f != FaultPlugin {
+			if f := causeOf(err); f != causePlugin {
 				t.Errorf("class %v", f)
 			}
 		})

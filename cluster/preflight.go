@@ -35,7 +35,7 @@ func Preflight(ctx context.Context, c *Cluster) error {
 	}
 	return c.ask(ctx, func(ctx context.Context, p probe) error {
 		err := p.ask(ctx)
-		if ctx.Err() != nil || !Classify(err).definite() {
+		if ctx.Err() != nil || !causeOf(err).isDefinite {
 			return nil
 		}
 		return err
@@ -47,7 +47,7 @@ func Preflight(ctx context.Context, c *Cluster) error {
 func Reach(ctx context.Context, c *Cluster) error {
 	return c.ask(ctx, func(ctx context.Context, p probe) error {
 		err := p.ask(ctx)
-		for Classify(err) == FaultTimeout && ctx.Err() == nil { // each attempt has its own deadline
+		for causeOf(err) == causeTimeout && ctx.Err() == nil { // each attempt has its own deadline
 			err = p.ask(ctx)
 		}
 		var st apierrors.APIStatus
@@ -129,14 +129,15 @@ func (c *Cluster) probes() []probe {
 // so, but the HTTP client may find the connection closed before it reads that.
 func (k *Kube) knock(ctx context.Context) error {
 	err := k.Probe(ctx)
-	if fault := Classify(err); err == nil || fault != FaultOther && fault != FaultLost || k.cfg.Proxy != nil {
+	isExplained := causeOf(err) != causeOther && causeOf(err) != causeLost
+	if err == nil || isExplained || k.cfg.Proxy != nil {
 		return err
 	}
 	cfg, tlsErr := rest.TLSConfigFor(k.Config())
 	if tlsErr != nil {
 		return err
 	}
-	if _, second := Handshake(ctx, k.Server(), cfg); second != nil && Classify(second) != FaultTimeout {
+	if _, second := Handshake(ctx, k.Server(), cfg); second != nil && causeOf(second) != causeTimeout {
 		return second
 	}
 	return err

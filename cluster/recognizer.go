@@ -280,7 +280,7 @@ func (e *Etcd) sign(ctx context.Context, m *Member) etcdSign {
 	prefix, known := e.prefix.get()
 	got, err := m.client.Get(ctx, prefix+"/namespaces/"+metav1.NamespaceSystem, clientv3.WithSerializable())
 	switch {
-	case Classify(err).Denied():
+	case IsDenied(err):
 		return etcdSign{Sign: Sign{State: Withheld, Why: "the etcd user has no read permission on " + prefix}}
 	case err != nil:
 		return etcdSign{Sign: Sign{Why: Explain(err)}}

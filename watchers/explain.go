@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"syscall"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -33,12 +34,12 @@ func inWords(err error) string {
 	}
 
 	_, untaken := errors.AsType[*cluster.AnswerError](err)
-	fault, failure := cluster.Classify(err), cluster.FailureOf(err)
+	failure := cluster.FailureOf(err)
 
 	switch code := statusCode(err); {
-	case fault == cluster.FaultStorage:
+	case cluster.IsStorageFailure(err):
 		return errStorage.Error() + ": " + shorten(err)
-	case fault == cluster.FaultUnauthorized:
+	case apierrors.IsUnauthorized(err):
 		return whyRejected + ": " + shorten(err)
 	case failure == cluster.Forbidden:
 		return shorten(err)
@@ -52,11 +53,11 @@ func inWords(err error) string {
 		return fmt.Sprintf("%d: API server error: %s", code, shorten(err))
 	case untaken, failure == cluster.LoginNeeded, failure == cluster.Unreachable:
 		return cluster.Explain(err)
-	case fault == cluster.FaultRefused:
+	case errors.Is(err, syscall.ECONNREFUSED):
 		return "API server unreachable; retrying (connection refused)"
-	case fault == cluster.FaultLost:
+	case cluster.IsConnectionLost(err):
 		return "API server unreachable; retrying"
-	case fault == cluster.FaultTimeout && isNetworkTimeout(err):
+	case cluster.IsTimeout(err) && isNetworkTimeout(err):
 		return "the API server is not responding: " + shorten(err)
 	}
 	return shorten(err)

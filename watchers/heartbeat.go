@@ -99,7 +99,7 @@ func (b *heartbeat) run(ctx context.Context) {
 			// Something else has arrived on the same connection, so the server is not down: a long list is holding up a
 			// slow line, or the server is slow.
 			next, rotated = Health{LastOK: sent, RTT: prev.RTT}, time.Now()
-		case silent > 2*opt.Beat+opt.BeatTimeout/3, cluster.Classify(err) == cluster.FaultPlugin:
+		case silent > 2*opt.Beat+opt.BeatTimeout/3, hasPluginFailed(err):
 			next.Down, next.Failure = true, cluster.Down
 			next.Silent = errors.Is(err, context.DeadlineExceeded) || isPluginRunning(err)
 			next.Why, next.Sick = b.why(ctx, err, silent)
@@ -178,6 +178,11 @@ func isPluginRunning(err error) bool {
 	return ok && plugin.Running
 }
 
+func hasPluginFailed(err error) bool {
+	plugin, ok := errors.AsType[*credentials.PluginError](err)
+	return ok && !plugin.Running
+}
+
 // waitWhilePaused reports whether the hub was paused. The health is then unknown, as before the first heartbeat.
 func (b *heartbeat) waitWhilePaused(ctx context.Context) bool {
 	resumed, paused := b.api.hub.Paused()
@@ -236,7 +241,7 @@ func (b *heartbeat) why(ctx context.Context, err error, silent time.Duration) (w
 		return Explain(err), false
 	}
 	if _, failed := b.ask(ctx, "/livez/ping", b.api.hub.opt.BeatTimeout/3); failed == nil {
-		if cluster.Classify(err) == cluster.FaultStorage || errors.Is(err, context.DeadlineExceeded) { // which is what it waits for
+		if cluster.IsStorageFailure(err) || errors.Is(err, context.DeadlineExceeded) { // which is what it waits for
 			return errStorage.Error(), true
 		}
 		return "the API server is up, but its health check is failing: " + shorten(err), true

@@ -102,7 +102,7 @@ func (s *scheduler) end(err error) {
 // isCacheUnready is true of the 429 with which the watch cache of one resource answers while it is filled (KEP-4568).
 // With a broken conversion webhook, that lasts.
 func isCacheUnready(err error) bool {
-	return apierrors.IsTooManyRequests(err) && cluster.Classify(err) == cluster.FaultStorage
+	return apierrors.IsTooManyRequests(err) && cluster.IsStorageFailure(err)
 }
 
 // pauseAfter429 takes the number of those that came directly before.

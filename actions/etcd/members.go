@@ -117,7 +117,7 @@ func withoutQuorum(answers []answer, err error) string {
 			up++
 		}
 	}
-	if f := cluster.Classify(err); up == 0 || f == cluster.FaultForbidden || f == cluster.FaultUnauthorized || strings.Contains(err.Error(), "permission denied") {
+	if up == 0 || cluster.IsDenied(err) || strings.Contains(err.Error(), "permission denied") {
 		return ""
 	}
 	return fmt.Sprintf("etcd has no quorum: %d of %d endpoints are reachable, but none can serve a linearizable member list. "+

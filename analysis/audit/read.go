@@ -25,8 +25,7 @@ func (e *evidence) failed(p part, request string, err error) {
 
 // failedInEtcd is failed for a request to etcd, whose refusals are not those of an API server.
 func (e *evidence) failedInEtcd(p part, request string, err error) {
-	refusals := []cluster.Fault{cluster.FaultForbidden, cluster.FaultNoAccount, cluster.FaultReadOnly}
-	if err != nil && slices.Contains(refusals, cluster.Classify(err)) {
+	if cluster.FailureOf(err) == cluster.Forbidden || cluster.IsAccountRequired(err) {
 		err = coverage.AsNotCollected(err)
 	}
 

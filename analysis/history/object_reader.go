@@ -80,7 +80,7 @@ func (p *Reader) readNext(ctx context.Context) error {
 	switch {
 	case err != nil && len(p.stored) == 0 && ctx.Err() == nil && p.HasOtherSources():
 		gap := coverage.Gap{Resource: "revisions", Level: coverage.Failed, Why: err.Error()}
-		if errors.Is(err, rpctypes.ErrPermissionDenied) || cluster.Classify(err).Denied() {
+		if errors.Is(err, rpctypes.ErrPermissionDenied) || cluster.IsDenied(err) {
 			gap.Level = coverage.Forbidden
 		}
 		coverage.Record(ctx, gap)

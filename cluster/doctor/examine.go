@@ -151,7 +151,7 @@ func (d *doctor) endpoint(ctx context.Context, m *cluster.Member, known []*pb.Me
 	s, err := m.Status(ctx)
 	r.LatencyMS = milliseconds(time.Since(began))
 	if err != nil {
-		r.Denied = cluster.Classify(err).Denied()
+		r.Denied = cluster.IsDenied(err)
 		r.Error = cluster.Explain(err)
 		return r
 	}

@@ -92,7 +92,7 @@ func (w *Watcher) read(ctx context.Context, c *conn, serializable bool) ReadProb
 	// "Permission denied" counts as an answer too, because it comes after the read index
 	// (server/etcdserver/v3_server.go, Range). etcdctl endpoint health does the same.
 	switch {
-	case cluster.Classify(err) == cluster.FaultAccount:
+	case cluster.IsAccountRejected(err):
 		return ReadProbe{} // nothing was sent, so this says nothing about the member
 	case err != nil && !IsDenied(err):
 		p.Err = Explain(err, w.timing.probeTimeout)
@@ -102,15 +102,15 @@ func (w *Watcher) read(ctx context.Context, c *conn, serializable bool) ReadProb
 
 // IsDenied reports whether a call was refused because authentication is enabled and this user lacks permission.
 func IsDenied(err error) bool {
-	return cluster.Classify(err).Denied() || errors.Is(rpctypes.Error(err), rpctypes.ErrUserNotFound)
+	return cluster.IsDenied(err) || errors.Is(rpctypes.Error(err), rpctypes.ErrUserNotFound)
 }
 
 // Explain describes the error of a call.
 func Explain(err error, timeout time.Duration) string {
-	switch cluster.Classify(err) {
-	case cluster.FaultTimeout: // gRPC's deadline error may contain a more informative connection error, which is a different fault
+	switch {
+	case cluster.IsTimeout(err):
 		return fmt.Sprintf("timed out after %s", timeout)
-	case cluster.FaultAccount, cluster.FaultNoAccount:
+	case cluster.IsAccountRejected(err), cluster.IsAccountRequired(err):
 		return cluster.Explain(err)
 	}
 	if e, ok := rpctypes.Error(err).(rpctypes.EtcdError); ok {

@@ -92,7 +92,7 @@ type deniedError struct{ error }
 // etcdError explains an error of etcd's client.
 func etcdError(doing string, cause error) error {
 	err := fmt.Errorf("%s: %s", doing, cluster.Explain(cause))
-	if cluster.Classify(cause).Denied() {
+	if cluster.IsDenied(cause) {
 		return deniedError{err}
 	}
 

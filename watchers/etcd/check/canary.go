@@ -78,9 +78,8 @@ func (a *canary) failed(err error) time.Duration {
 	if a.Watching {
 		a.Since = time.Now()
 	}
-	f := cluster.Classify(err)
 	a.Watching, a.Why = false, why(err)
-	a.Denied = f.Denied()
+	a.Denied = cluster.IsDenied(err)
 	c.gen++
 	if a.Denied {
 		return c.timing.denied

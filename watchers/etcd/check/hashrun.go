@@ -189,7 +189,7 @@ func (c *Checker) askHash(ctx context.Context, m *MemberHash, revision int64) {
 		m.Why = fmt.Sprintf("revision %d has already been compacted on this member; the slowest member is too far behind", revision)
 	case errors.Is(err, context.Canceled):
 		m.Why = "the comparison was stopped"
-	case cluster.Classify(err) == cluster.FaultTimeout:
+	case cluster.IsTimeout(err):
 		m.Why = fmt.Sprintf("timed out after %s", time.Since(m.Began).Round(time.Second))
 	case err != nil:
 		m.Why = why(err)
@@ -204,7 +204,7 @@ func (c *Checker) askHash(ctx context.Context, m *MemberHash, revision int64) {
 
 // why describes the error of a call.
 func why(err error) string {
-	if e, ok := rpctypes.Error(err).(rpctypes.EtcdError); ok && cluster.Classify(err) != cluster.FaultTimeout {
+	if e, ok := rpctypes.Error(err).(rpctypes.EtcdError); ok && !cluster.IsTimeout(err) {
 		return e.Error()
 	}
 	return cluster.Explain(err)

@@ -128,7 +128,7 @@ func (s *sweep) read(ctx context.Context, m *cluster.Member, step *stride) (done
 	case err == nil:
 	case ctx.Err() != nil:
 		return false, ctx.Err()
-	case tooLarge(err) || cluster.Classify(err) == cluster.FaultTimeout && limit > firstPage:
+	case tooLarge(err) || cluster.IsTimeout(err) && limit > firstPage:
 		if s.pace.halve() {
 			return false, nil // try again with fewer keys
 		}
