@@ -142,8 +142,18 @@ func causeOf(err error) *cause {
 		return causeServer
 	case isLost(err):
 		return causeLost
+	case isOfDialling(err):
+		return causeNoRoute
 	}
 	return causeOther
+}
+
+func isOfDialling(err error) bool {
+	_, isOfDNS := errors.AsType[*net.DNSError](err)
+	op, isOfNetwork := errors.AsType[*net.OpError](err)
+	isOfDial := isOfNetwork && op.Op == "dial" && op.Net != "unix"
+
+	return (isOfDNS || isOfDial) && !errors.Is(err, context.Canceled)
 }
 
 func isLost(err error) bool {

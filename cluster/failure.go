@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"context"
 	"errors"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -32,6 +34,17 @@ func FailureOf(err error) Failure {
 	}
 
 	return causeOf(err).failure
+}
+
+// IsDisconnected reports whether an HTTP request got no response for a reason that all requests to its server share.
+// A single request may also miss its deadline, get a 5xx, or be rejected by read-only mode.
+func IsDisconnected(err error) bool {
+	_, isOfTransport := errors.AsType[*url.Error](err)
+	if !isOfTransport || errors.Is(err, context.DeadlineExceeded) {
+		return false
+	}
+
+	return slices.Contains([]Failure{Down, Unreachable, LoginNeeded}, FailureOf(err))
 }
 
 // IsDenied reports whether the server answered, but rejected the user.

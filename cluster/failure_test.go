@@ -53,3 +53,26 @@ func TestFailureOf(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyFailuresOfTheConnectionDisconnect(t *testing.T) {
+	get := func(err error) error { return &url.Error{Op: "Get", URL: "https://api/api/v1/pods", Err: err} }
+
+	for want, errs := range map[bool][]error{
+		true: {
+			get(syscall.ECONNREFUSED), get(syscall.EPIPE), get(io.EOF), get(x509.UnknownAuthorityError{}),
+			get(errors.New("http2: server sent GOAWAY and closed the connection")), get(errors.New("net/http: TLS handshake timeout")),
+			get(&net.DNSError{Err: "server misbehaving", Name: "api"}), get(&net.OpError{Op: "dial", Err: syscall.EHOSTDOWN}),
+			get(&credentials.PluginError{Plugin: "sso", Why: "failed"}),
+		},
+		false: {
+			nil, get(context.DeadlineExceeded), get(context.Canceled), get(ErrReadOnly), apierrors.NewUnauthorized("Unauthorized"),
+			apierrors.NewInternalError(errors.New("conversion webhook: connection refused")),
+		},
+	} {
+		for _, err := range errs {
+			if got := IsDisconnected(err); got != want {
+				t.Errorf("%v: got %t", err, got)
+			}
+		}
+	}
+}

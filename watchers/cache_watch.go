@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/kubernetes/scheme"
 
+	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
@@ -47,7 +48,7 @@ func (c *cache) plan(e *cacheEntry) {
 	switch {
 	case apierrors.IsForbidden(e.err):
 		e.expires, e.isCovered = now.Add(refusalsKept), false
-	case Away(e.err):
+	case cluster.IsDisconnected(e.err):
 		e.expires, e.isCovered = now.Add(unreachedKept), false
 	case e.hasFailed(), e.isTooLarge:
 		e.isCovered = false

@@ -1,12 +1,10 @@
 package watchers
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net"
 	"net/http"
-	"net/url"
 	"strconv"
 	"strings"
 	"syscall"
@@ -21,12 +19,6 @@ import (
 // Explain describes a failed request in one line, for the corner of a pane, with secrets masked. The result is
 // untrusted text.
 func Explain(err error) string { return mask.Message(inWords(err), 2*maxWhy) }
-
-// Away reports whether a request has not reached the server. Every list then says so, and how old it is.
-func Away(err error) bool {
-	_, lost := errors.AsType[*url.Error](err)
-	return lost && !errors.Is(err, context.DeadlineExceeded)
-}
 
 func inWords(err error) string {
 	if errors.Is(err, errHung) || errors.Is(err, errStalled) || errors.Is(err, errTorn) || errors.Is(err, errSilent) {

@@ -53,12 +53,7 @@ func (h *Hub) RetryAfter() (pause time.Duration, isRecovering bool) {
 	return 0, false
 }
 
-// isOutage leaves out the requests that fathom has not sent, such as those that read-only mode rejects.
+// isOutage leaves out the requests that were not sent for lack of a login.
 func isOutage(err error) bool {
-	if !Away(err) {
-		return false
-	}
-
-	failure := cluster.FailureOf(err)
-	return failure == cluster.Down || failure == cluster.Unreachable
+	return cluster.IsDisconnected(err) && cluster.FailureOf(err) != cluster.LoginNeeded
 }

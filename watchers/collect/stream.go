@@ -74,7 +74,7 @@ func Explain(err error) string {
 		return err.Error()
 	case cluster.FailureOf(err) == cluster.LoginNeeded:
 		return string(cluster.LoginNeeded)
-	case watchers.Away(err), errors.Is(err, context.DeadlineExceeded):
+	case cluster.IsDisconnected(err), errors.Is(err, context.DeadlineExceeded):
 		return "API server unreachable"
 	default:
 		return watchers.Explain(err)
@@ -129,13 +129,13 @@ func (s *scheduler) endRead(ctx context.Context, st *stream, began time.Time, er
 	st.failedSlowly = err != nil && time.Since(began) > slowAfter
 
 	if err != nil {
-		if watchers.Away(err) { // the others need not try
+		if cluster.IsDisconnected(err) { // the others need not try
 			s.nextDiscovery = time.Time{}
 		}
 
 		switch {
 		case ctx.Err() != nil:
-		case watchers.Away(err) && st.isKnown():
+		case cluster.IsDisconnected(err) && st.isKnown():
 			s.interruptPolled(err)
 		default:
 			s.lose(st, err)

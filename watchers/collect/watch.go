@@ -9,8 +9,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/watch"
 
+	"fathom/cluster"
 	"fathom/internal/run"
-	"fathom/watchers"
 	"fathom/watchers/versions"
 )
 
@@ -117,7 +117,7 @@ func (s *scheduler) follow(ctx context.Context, st *stream, w *openWatch) error 
 		switch {
 		case ctx.Err() != nil:
 			return nil
-		case watchers.Away(err): // the connection has ended the last watch, so that was not behind
+		case cluster.IsDisconnected(err): // the connection has ended the last watch, so that was not behind
 			w.hear(connected.Add(-deliverySlack))
 			return err
 		case err != nil && !apierrors.IsTooManyRequests(err): // a watch cache answers with 429 while it starts

@@ -9,6 +9,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"fathom/cluster"
 	"fathom/internal/coverage"
 	"fathom/internal/run"
 	"fathom/watchers"
@@ -209,8 +210,8 @@ func (m *meter) ask(ctx context.Context) {
 	if m.missed = err != nil; m.missed && !errors.Is(err, context.Canceled) {
 		m.set.past.Miss(m.samples(before))
 	}
-	if watchers.Away(err) {
-		return // the API server is away, and the list that shows the usage says so
+	if cluster.IsDisconnected(err) || errors.Is(err, context.Canceled) {
+		return // the list that shows the usage reports an outage
 	}
 	if err != nil {
 		next.of, next.State = before.of, feed.State{Phase: feed.Stale, Since: before.State.Since, Why: watchers.Explain(err)}

@@ -187,7 +187,7 @@ func (f *following) answerIfDue(ctx context.Context, in watchers.Inputs) {
 func (f *following) answer(ctx context.Context, lists Lists, state feed.State, gaps []coverage.Gap) {
 	lists.Afresh = f.afresh.Swap(false)
 	lists.Frozen = isFrozen(f.hub)
-	lists.Away = state.Phase == feed.Stale || f.hub.APIHealth().Down
+	lists.Stale = state.Phase == feed.Stale || f.hub.APIHealth().Down
 
 	referenced := sets.New[string]()
 	lists.follow = func(namespace string) { referenced.Insert(namespace) }

@@ -21,7 +21,7 @@ type Lists struct {
 	Known  *cluster.Resources
 	Reader watchers.Reader // for what is not watched
 	Afresh bool            // the user wants everything read again
-	Away   bool            // the API server does not answer
+	Stale  bool            // the API server does not answer
 	Frozen bool            // no controller can write these objects now
 	Group  *run.Group      // owns the reads that outlast an answer
 	Inputs watchers.Inputs

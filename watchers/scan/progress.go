@@ -112,7 +112,7 @@ func (s *Scanner[T]) findGaps(ctx context.Context, kind cluster.Resource, ledger
 	}
 
 	for i, gap := range gaps {
-		if gap.Fails() && gap.Resource == kind.FullName() && !watchers.Away(err) {
+		if gap.Fails() && gap.Resource == kind.FullName() && !cluster.IsDisconnected(err) {
 			gaps[i].Optional = IsAggregated(ctx, s.Hub, kind)
 		}
 	}

@@ -136,7 +136,7 @@ func TestAReadingOutlastsAFrozenServer(t *testing.T) {
 			afresh, away bool
 			left, value  int
 		}{{value: 1}, {afresh: true, left: 1, value: 1}, {away: true, value: 1}, {value: 3}} {
-			left, at := r.Turn(t.Context(), scan.Lists{Group: owner(t), Afresh: step.afresh, Away: step.away}, []string{"a"})
+			left, at := r.Turn(t.Context(), scan.Lists{Group: owner(t), Afresh: step.afresh, Stale: step.away}, []string{"a"})
 			if got := r.Of("a"); left != step.left || got.Err != nil || got.Value != step.value || at.Equal(began) != (step.value == 1) {
 				t.Errorf("step %d: %d left, %+v", i, left, got)
 			}

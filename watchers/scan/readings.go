@@ -9,6 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/utils/ptr"
 
+	"fathom/cluster"
 	"fathom/internal/coverage"
 	"fathom/watchers"
 )
@@ -67,7 +68,7 @@ func (r *Readings[T]) start(ctx context.Context, l Lists, name string) {
 		r.recordError(tracked, b.Err)
 		b.gaps = ledger.Gaps()
 
-		switch b.retry = watchers.Away(b.Err) || errors.Is(b.Err, context.DeadlineExceeded); {
+		switch b.retry = cluster.IsDisconnected(b.Err) || errors.Is(b.Err, context.DeadlineExceeded); {
 		case ctx.Err() != nil:
 		case b.retry:
 			b.due = time.Now().Add(readRetry)
@@ -102,7 +103,7 @@ func (r *Readings[T]) readSome(ctx context.Context, l Lists, due []string) {
 			delete(r.running, b.name)
 			if r.Alike && len(r.known) == 0 && apierrors.IsForbidden(b.Err) {
 				r.Denied = b.Err
-			} else if was := r.known[b.name]; l.Away && b.Err != nil && was != nil && was.Err == nil { // it stays, with its age
+			} else if was := r.known[b.name]; l.Stale && b.Err != nil && was != nil && was.Err == nil { // it stays, with its age
 				was.due, was.retry, was.anew = time.Now().Add(readRetry), true, false
 			} else if !b.due.IsZero() {
 				r.known[b.name] = b

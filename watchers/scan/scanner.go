@@ -278,7 +278,7 @@ func (s *Scanner[T]) Read(ctx context.Context, res cluster.Resource) {
 	}
 
 	next := s.paceAfter(name, began, reads, err)
-	if !watchers.Away(err) && s.Seldom != nil && s.Seldom(res, found) {
+	if !cluster.IsDisconnected(err) && s.Seldom != nil && s.Seldom(res, found) {
 		reads.Close()
 		reads, next.due = nil, time.Now().Add(scanSeldom)
 	}
@@ -319,7 +319,7 @@ func (s *Scanner[T]) keep(res cluster.Resource, latest Result[T]) {
 		r = latest
 	} else if coverage.LevelOf(latest.Err) == coverage.Forbidden { // nothing would ever correct what was found
 		r = Result[T]{Err: latest.Err, gaps: latest.gaps}
-	} else if !watchers.Away(latest.Err) || r.At.IsZero() { // while the server is away, every list says how old it is
+	} else if !cluster.IsDisconnected(latest.Err) || r.At.IsZero() { // while the server is away, every list says how old it is
 		r.Err, r.gaps = latest.Err, latest.gaps
 		if s.KeepPartial && coverage.LevelOf(latest.Err) == coverage.NotCollected {
 			r.Found = latest.Found

@@ -80,7 +80,7 @@ func (s *Scanner[T]) paceAfter(name string, began time.Time, reads *watchers.Rea
 	now, took := time.Now(), time.Since(began)
 
 	switch {
-	case watchers.Away(err):
+	case cluster.IsDisconnected(err):
 		return pace{due: now.Add(scanRetry), rested: now.Add(leastRest)}
 	case reads == nil:
 		return pace{due: now.Add(max(scanAgain, scanShare*took))}

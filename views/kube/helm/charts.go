@@ -101,7 +101,7 @@ func (r *releases) answer(ctx context.Context, lists scan.Lists) scan.Answer {
 	for _, row := range listed {
 		shown := previous[row.ID()]
 
-		if !lists.Away && r.isChartDue(&row) {
+		if !lists.Stale && r.isChartDue(&row) {
 			due++
 			if shown != nil && read < chartsPerAnswer && time.Since(began) < chartTimePerAnswer {
 				r.readChart(ctx, lists.Reader, &row)
