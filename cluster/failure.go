@@ -70,6 +70,15 @@ func IsStorageFailure(err error) bool { return causeOf(err) == causeStorage }
 // IsProxyError reports whether the connection to a proxy has failed, which says nothing about the server behind it.
 func IsProxyError(err error) bool { return err != nil && strings.Contains(err.Error(), "proxyconnect") }
 
+// OfAPIServer names a failure in a message: "API server down".
+func (f Failure) OfAPIServer() string {
+	if f == LoginNeeded {
+		return string(f)
+	}
+
+	return "API server " + string(f)
+}
+
 // NextStep says what to do about a failure of the API server.
 func (f Failure) NextStep() string {
 	switch f {

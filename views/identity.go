@@ -127,10 +127,8 @@ func apiHealth(h watchers.Health, now time.Time) (theme.Style, string) {
 		return theme.Bad, string(h.Failure)
 	case h.Failure == cluster.Throttled:
 		return theme.Warn, "API " + string(h.Failure)
-	case h.Sick:
-		return theme.Bad, "API failing" + age
 	case h.Failure != "":
-		return theme.Bad, "API " + string(h.Failure) + age
+		return theme.Bad, "API " + h.Name() + age
 	case h.LastOK.IsZero(), h.Rejections > 0:
 		return theme.Pending, "API"
 	default:

@@ -124,7 +124,7 @@ func (e *Env) WithoutAPI() error {
 	case e.Hub.APIHealth().Down && e.NeedsLogin():
 		return errors.New("this requires the API server, which needs a login; objects are being read from " + from.Name)
 	case e.Hub.APIHealth().Down:
-		return errors.New("this requires the API server, which is unreachable; objects are being read from " + from.Name)
+		return errors.New("this requires the API server, which is " + e.Hub.APIHealth().Name() + "; objects are being read from " + from.Name)
 	}
 
 	return nil

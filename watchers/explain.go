@@ -1,6 +1,7 @@
 package watchers
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -13,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"fathom/cluster"
+	"fathom/cluster/credentials"
 	"fathom/internal/mask"
 )
 
@@ -45,14 +47,35 @@ func inWords(err error) string {
 		return fmt.Sprintf("%d: API server error: %s", code, shorten(err))
 	case untaken, failure == cluster.LoginNeeded, failure == cluster.Unreachable:
 		return cluster.Explain(err)
-	case errors.Is(err, syscall.ECONNREFUSED):
-		return "API server unreachable; retrying (connection refused)"
-	case cluster.IsConnectionLost(err):
-		return "API server unreachable; retrying"
+	case describeConnection(err) != "":
+		return failure.OfAPIServer() + ": " + describeConnection(err)
 	case cluster.IsTimeout(err) && isNetworkTimeout(err):
 		return "the API server is not responding: " + shorten(err)
 	}
 	return shorten(err)
+}
+
+// describeConnection returns "" unless the connection to the server was refused or lost.
+func describeConnection(err error) string {
+	switch {
+	case cluster.FailureOf(err) != cluster.Down:
+		return ""
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return "connection refused"
+	case cluster.IsConnectionLost(err):
+		return "connection lost"
+	default:
+		return ""
+	}
+}
+
+// ExplainCause is [Explain] for a place that already names the failure.
+func ExplainCause(err error) string {
+	if plugin, ok := errors.AsType[*credentials.PluginError](err); ok {
+		return mask.Message(mask.OneLine(plugin.Error()), 2*maxWhy)
+	}
+
+	return cmp.Or(describeConnection(err), Explain(err))
 }
 
 const whyRejected = string(cluster.LoginNeeded) + ": the API server rejected the credentials (401)"

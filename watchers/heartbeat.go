@@ -1,6 +1,7 @@
 package watchers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,22 +27,33 @@ var errHung = errors.New("the API server is not responding")
 var errStorage = errors.New("the API server is up, but etcd is failing")
 
 // errNoConnection marks a source as stale when nothing accepts or refuses a connection, as without the VPN.
-var errNoConnection = errors.New("API server unreachable; connecting timed out")
+var errNoConnection = errors.New("connecting timed out")
 
 // Health is the heartbeat's view of the API server.
 type Health struct {
 	// Failure is empty while the server can be asked. What is shown to users follows from it, never from Down.
 	Failure cluster.Failure
 	Why     string // about the failure; untrusted text
+	Cause   string // if Down: Why without the failure's name and its duration
 
-	Down   bool          // no heartbeat has been answered for a while, for whatever reason, so data may be stale
-	Sick   bool          // it is down, but answers: its own health check fails, such as that of its etcd
-	Silent bool          // the server or the credential plugin does not answer in time, so it may only be slow
-	LastOK time.Time     // when the last answered heartbeat was sent
-	RTT    time.Duration // round trip of the last answered heartbeat
+	Down      bool          // no heartbeat has been answered for a while, for whatever reason, so data may be stale
+	Sick      bool          // it is down, but answers: its own health check fails, such as that of its etcd
+	EtcdFails bool          // it is Sick because of its etcd
+	Silent    bool          // the server or the credential plugin does not answer in time, so it may only be slow
+	LastOK    time.Time     // when the last answered heartbeat was sent
+	RTT       time.Duration // round trip of the last answered heartbeat
 
 	// Rejections counts the latest heartbeats that were answered with 401. After one, a credential plugin may still help.
 	Rejections int
+}
+
+// Name is the word for the failure, wherever it is shown.
+func (h Health) Name() string {
+	if h.Sick {
+		return "failing"
+	}
+
+	return string(h.Failure)
 }
 
 // Summary says in a few words why the API server cannot be asked, as part of a sentence.
@@ -51,12 +63,8 @@ func (h Health) Summary() string {
 		return "a login is needed"
 	case h.Failure == cluster.Throttled:
 		return "the API server is throttling requests"
-	case h.Sick:
-		return "the API server is failing"
-	case h.Failure == cluster.Down:
-		return "the API server is down"
 	default:
-		return "the API server is unreachable"
+		return "the API server is " + cmp.Or(h.Name(), string(cluster.Unreachable))
 	}
 }
 
@@ -102,7 +110,7 @@ func (b *heartbeat) run(ctx context.Context) {
 		case silent > 2*opt.Beat+opt.BeatTimeout/3, hasPluginFailed(err):
 			next.Down, next.Failure = true, cluster.Down
 			next.Silent = errors.Is(err, context.DeadlineExceeded) || isPluginRunning(err)
-			next.Why, next.Sick = b.why(ctx, err, silent)
+			b.explainOutage(ctx, &next, err, silent)
 			if suspectsEtcd := next.Sick && next.Silent && !prev.Sick; suspectsEtcd && b.answersAgain(ctx) {
 				next, rotated = Health{LastOK: sent, RTT: prev.RTT}, time.Now()
 				break
@@ -232,22 +240,33 @@ func (b *heartbeat) ask(ctx context.Context, path string, timeout time.Duration)
 	return 0, err
 }
 
-// why distinguishes an API server that hangs from one that answers, but whose etcd fails. silent is for how long it has not answered.
-func (b *heartbeat) why(ctx context.Context, err error, silent time.Duration) (why string, answers bool) {
-	if errors.Is(err, errNoConnection) {
-		return fmt.Sprintf("%v (for %s)", errNoConnection, figure.Age(silent)), false
+// explainOutage distinguishes an API server that hangs from one that answers, but whose etcd fails. silent is for how long it has not answered.
+func (b *heartbeat) explainOutage(ctx context.Context, h *Health, err error, silent time.Duration) {
+	isUnconnected, isLate := errors.Is(err, errNoConnection), errors.Is(err, context.DeadlineExceeded)
+	isPingPointless := isUnconnected || cluster.FailureOf(err) == cluster.LoginNeeded || utilnet.IsConnectionRefused(err)
+
+	h.Sick = !isPingPointless && b.answersPing(ctx)
+	h.EtcdFails = h.Sick && (isLate || cluster.IsStorageFailure(err)) // a late check waits for etcd
+
+	switch {
+	case isUnconnected:
+		h.Cause = errNoConnection.Error()
+		h.Why = fmt.Sprintf("%s: %s (for %s)", cluster.Unreachable.OfAPIServer(), h.Cause, figure.Age(silent))
+	case h.EtcdFails:
+		h.Cause = errStorage.Error()
+		h.Why = h.Cause
+	case h.Sick:
+		h.Cause = "the API server is up, but its health check is failing: " + shorten(err)
+		h.Why = h.Cause
+	case isLate && !isPingPointless:
+		h.Cause = errHung.Error()
+		h.Why = fmt.Sprintf("%s (for %s)", h.Cause, figure.Age(silent))
+	default:
+		h.Cause, h.Why = ExplainCause(err), Explain(err)
 	}
-	if cluster.FailureOf(err) == cluster.LoginNeeded || utilnet.IsConnectionRefused(err) {
-		return Explain(err), false
-	}
-	if _, failed := b.ask(ctx, "/livez/ping", b.api.hub.opt.BeatTimeout/3); failed == nil {
-		if cluster.IsStorageFailure(err) || errors.Is(err, context.DeadlineExceeded) { // which is what it waits for
-			return errStorage.Error(), true
-		}
-		return "the API server is up, but its health check is failing: " + shorten(err), true
-	}
-	if errors.Is(err, context.DeadlineExceeded) {
-		return fmt.Sprintf("%v (for %s)", errHung, figure.Age(silent)), false
-	}
-	return Explain(err), false
+}
+
+func (b *heartbeat) answersPing(ctx context.Context) bool {
+	_, err := b.ask(ctx, "/livez/ping", b.api.hub.opt.BeatTimeout/3)
+	return err == nil
 }

@@ -113,7 +113,7 @@ func (s *status) compute(now time.Time) feed.State {
 		if s.lost.Before(since) && !s.lost.IsZero() && !s.open {
 			since = s.lost
 		}
-		if s.health.Why == errStorage.Error() {
+		if s.health.EtcdFails {
 			return feed.State{Phase: feed.Stale, Since: since, Why: s.health.Why + "; showing cached data"}
 		}
 		return feed.State{Phase: feed.Stale, Since: since, Why: s.health.Why}

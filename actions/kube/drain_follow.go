@@ -79,7 +79,7 @@ func (d *draining) gone(ctx context.Context, k *cluster.REST, r actions.Request,
 		i := slices.IndexFunc(pods, func(p corev1.Pod) bool { return p.UID == l.pod.UID })
 		switch {
 		case err != nil:
-			r.Tell("the API server is not responding; retrying", 0, 0)
+			r.Tell("retrying: "+cluster.Explain(err), 0, 0)
 		case i < 0:
 			return true
 		case pods[i].DeletionTimestamp != nil && time.Until(pods[i].DeletionTimestamp.Time) > 0:

@@ -70,7 +70,7 @@ func (l *List) OfNode(e *host.Evidence) {
 func (l *List) OfServers(ctx context.Context, c *cluster.Cluster) {
 	for _, s := range c.ShowCertificates(ctx) {
 		if s.Err != nil {
-			l.Unread = append(l.Unread, s.Of+" at "+s.Address+" is unreachable")
+			l.Unread = append(l.Unread, s.Of+" at "+s.Address+": "+cluster.Explain(s.Err))
 		} else if s.Leaf != nil {
 			served := host.Describe(s.Address, s.Leaf)
 			served.UsedBy = []string{s.Of}

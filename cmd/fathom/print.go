@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"fathom/cluster"
 	"fathom/cmd/fathom/app"
 	"fathom/internal/run"
 	"fathom/internal/safe"
@@ -233,10 +234,7 @@ func printView(ctx context.Context, f *flags, what printing) error {
 			past.When(time.Now()))
 	}
 	if choice := env.Source.Choice(); choice.Auto && choice.From != nil {
-		why := "API server unreachable"
-		if env.NeedsLogin() {
-			why = "login needed"
-		}
+		why := cmp.Or(env.Hub.APIHealth().Failure, cluster.Down).OfAPIServer() // it may have recovered since
 		fmt.Fprintf(os.Stderr, "fathom: %s; data was read from %s\n", why, choice.From.Name)
 	}
 	if what.then != nil {

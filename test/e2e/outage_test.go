@@ -65,7 +65,7 @@ func TestOutage(t *testing.T) {
 		t.Error("print does not notice the outage")
 	}
 	term.Keys("Down", "l")
-	term.WaitFor("▸ web-bbb", "this requires the API server, which is unreachable")
+	term.WaitFor("▸ web-bbb", "this requires the API server, which is down")
 
 	clone("web-ccc")
 	term.WaitFor("web-ccc")

@@ -106,7 +106,7 @@ func (r *scaleRun) measureClusterList(kubeconfig string) {
 
 	count := fmt.Sprintf("%d of %d clusters", mergedContexts, mergedContexts+refusingContexts)
 	d.wait(completeTimeout, "every cluster's state", func(s *pty.Screen) bool {
-		return strings.Contains(s.String(), count) && strings.Count(s.String(), "unreachable") >= refusingContexts
+		return strings.Contains(s.String(), count) && strings.Count(s.String(), " down ") >= refusingContexts
 	})
 
 	r.noteKeys(":fleet with "+count+", while it looks for faults", timeKeys(d))

@@ -166,7 +166,8 @@ func clusterColumns() []list.Column {
 	name.Printed = feed.Row.GetName
 	name.Cell = func(r feed.Row, _ time.Time) (string, theme.Style) { return r.(R).label, r.(R).member.Style() }
 
-	state := list.Styled("STATE", "state", func(c R) (string, theme.Style) { return string(c.status.Phase), c.status.Phase.Style() })
+	state := list.Styled("STATE", "state", func(c R) (string, theme.Style) { return c.status.Name(), c.status.Phase.Style() })
+	state.Value = func(r feed.Row) any { return string(r.(R).status.Phase) }
 	state.Printed = func(r feed.Row) string { return string(r.(R).status.Phase) }
 	state.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 		status := r.(R).status

@@ -54,18 +54,27 @@ type Status struct {
 	Why   string    // untrusted text; if Live, what the rows lack
 	Since time.Time // if Stale: when the rows were last known to be true
 
-	silent bool // the server may only be slow
+	failure string // see [watchers.Health.Name]
+	silent  bool   // the server may only be slow
 }
 
 // isPending reports whether waiting may bring an answer.
 func (s Status) isPending() bool { return s.Phase == Connecting || s.Phase == Login || s.silent }
 
+// Name is the word on screen. In JSON, every cluster that has not answered is [Unreachable].
+func (s Status) Name() string {
+	if s.Phase == Unreachable && s.failure != "" {
+		return s.failure
+	}
+
+	return string(s.Phase)
+}
+
 // Describe returns "stale 40s: connection refused".
 func (s Status) Describe(now time.Time) string {
-	text := string(s.Phase)
+	text := s.Name()
 	if s.Phase == Stale && !s.Since.IsZero() {
 		text += " " + figure.Age(now.Sub(s.Since))
-		s.Why, _, _ = strings.Cut(s.Why, " (for ") // one age is enough
 	}
 	if s.Why != "" {
 		text += ": " + s.Why
@@ -93,11 +102,11 @@ func ConnectionOf(member *views.Member) Status {
 	case health.Down && time.Since(member.Env.Cluster.LoggedInAt()) < afterLogin:
 		return Status{Phase: Connecting}
 	case health.Down && health.Failure == cluster.LoginNeeded:
-		return Status{Phase: LoginNeeded, Why: strings.TrimPrefix(health.Why, string(LoginNeeded)+": ")}
+		return Status{Phase: LoginNeeded, Why: health.Cause}
 	case health.Down && health.LastOK.IsZero():
-		return Status{Phase: Unreachable, Why: strings.TrimPrefix(health.Why, "API server unreachable; "), silent: health.Silent}
+		return Status{Phase: Unreachable, Why: health.Cause, failure: health.Name(), silent: health.Silent}
 	case health.Down:
-		return Status{Phase: Stale, Why: health.Why, Since: health.LastOK, silent: health.Silent}
+		return Status{Phase: Stale, Why: health.Cause, Since: health.LastOK, failure: health.Name(), silent: health.Silent}
 	case health.LastOK.IsZero(), health.Rejections == 1:
 		return Status{Phase: Connecting}
 	case health.Failure == cluster.LoginNeeded: // scripts know a 401 as forbidden
@@ -118,10 +127,13 @@ func combine(connection Status, rows feed.State) Status {
 		return connection
 	case connection.Phase == Connecting && rows.Phase == feed.Stale:
 		return connection
+	case connection.Phase == Stale && rows.Phase == feed.Stale:
+		connection.Since = rows.Since
+		return connection
 	case rows.Phase == feed.Stale:
-		return Status{Phase: Stale, Why: rows.Why, Since: rows.Since, silent: connection.silent}
+		return Status{Phase: Stale, Why: rows.Why, Since: rows.Since}
 	case connection.Phase == Stale && rows.Phase == feed.Connecting:
-		return Status{Phase: Unreachable, Why: connection.Why, silent: connection.silent}
+		return Status{Phase: Unreachable, Why: connection.Why, failure: connection.failure, silent: connection.silent}
 	case connection.Phase == Stale, connection.Phase == Forbidden && rows.Phase == feed.Connecting:
 		return connection
 	case rows.Phase == feed.Denied:
@@ -187,7 +199,7 @@ func (s Summary) State() feed.State {
 
 	for _, i := range s.Missing() {
 		status := s.Statuses[i]
-		names = append(names, s.Members[i].Name+" ("+string(status.Phase)+")")
+		names = append(names, s.Members[i].Name+" ("+status.Name()+")")
 
 		if status.Phase == Connecting {
 			connecting++

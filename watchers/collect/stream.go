@@ -72,10 +72,8 @@ func Explain(err error) string {
 		return "forbidden"
 	case err == errSuspended, err == errRestored, err == errReplaced, err == errUnstable, err == errNoResponse:
 		return err.Error()
-	case cluster.FailureOf(err) == cluster.LoginNeeded:
-		return string(cluster.LoginNeeded)
-	case cluster.IsDisconnected(err), errors.Is(err, context.DeadlineExceeded):
-		return "API server unreachable"
+	case cluster.FailureOf(err) == cluster.LoginNeeded, cluster.IsDisconnected(err), errors.Is(err, context.DeadlineExceeded):
+		return cluster.FailureOf(err).OfAPIServer()
 	default:
 		return watchers.Explain(err)
 	}

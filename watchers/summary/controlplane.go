@@ -226,7 +226,7 @@ func (c *ControlPlane) probe(ctx context.Context, path string) Probe {
 	case len(p.Checks) > 0:
 		p.Err = "a health check failed"
 	default:
-		p.Err = watchers.Explain(err)
+		p.Err = watchers.ExplainCause(err)
 	}
 	return p
 }

@@ -63,7 +63,7 @@ const (
 func removeNodePod(env *views.Env, node string, remove func(context.Context) actions.Outcome) {
 	var over atomic.Bool
 	var last atomic.Value
-	last.Store("the API server is unreachable")
+	last.Store("the first attempt failed")
 	if !env.Changes.Go("deleting the node shell pod", func(ctx context.Context) {
 		defer over.Store(true)
 		for wait := removesFirst; run.Sleep(ctx, wait, nil); wait = min(2*wait, removesLater) {

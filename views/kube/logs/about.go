@@ -220,7 +220,7 @@ func (p *logsPane) none() (text string, style theme.Style) {
 	case api.Down && api.LastOK.IsZero(), api.Failure == cluster.LoginNeeded:
 		return "No log yet: " + api.Summary() + ".", theme.Warn
 	case api.Down:
-		return fmt.Sprintf("No log yet: the API server has not responded for %s.", figure.Age(p.env.Now().Sub(api.LastOK))), theme.Warn
+		return fmt.Sprintf("No log yet: the API server has been %s for %s.", api.Name(), figure.Age(p.env.Now().Sub(api.LastOK))), theme.Warn
 	case p.unfollowed():
 		return p.whyUnfollowed(), theme.Dim
 	case st.Phase != feed.Live || st.Doing != "" || st.Why != "":

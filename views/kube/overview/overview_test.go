@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"fathom/analysis/diagnosis"
+	"fathom/cluster"
 	"fathom/internal/config/remember"
 	"fathom/internal/finding"
 	"fathom/internal/testutil/testenv"
@@ -54,7 +55,7 @@ var situations = map[string]func(*testing.T) *overview{
 			pic.States[k] = stale
 		}
 		pic.State, found.State, d.plane.State, d.health.LastOK = stale, stale, stale, stale.Since
-		d.pic, d.faults, d.plane.Livez = &pic, &found, summary.Probe{At: time.Now(), Err: "connection refused"}
+		d.pic, d.faults, d.plane.Livez = &pic, &found, summary.Probe{At: time.Now(), Err: "connection refused", Failure: cluster.Down}
 		loseMember(d)
 		d.etcd.Findings, d.etcd.Quorum = d.etcd.Findings[:1], etcd.Quorum{Lost: true, Voters: 3, Reachable: 1, Term: 9, Why: "1 of 3 voters answers"}
 		return p
@@ -339,7 +340,7 @@ func TestControlPlane(t *testing.T) {
 		weakenPlane(&p.data)
 		testviews.MustSay(t, screen(p, small), "API server not ready", "etcd, informer-sync", "scheduler lease expired", "Faults")
 		p = situations["down"](t)
-		testviews.MustSay(t, screen(p, small), "API server unreachable", "last response 34s ago", "no quorum 1/3", "etcd-3", "Faults", "stale 34s", "shop/cart")
+		testviews.MustSay(t, screen(p, small), "API server down", "last response 34s ago", "no quorum 1/3", "etcd-3", "Faults", "stale 34s", "shop/cart")
 		if st := p.State(); st.Phase != feed.Stale {
 			t.Errorf("the API server is down: %+v", st)
 		}

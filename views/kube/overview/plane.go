@@ -180,7 +180,11 @@ func (d *data) apiLine(now time.Time) line {
 		l.level, l.status = theme.Bad, string(cluster.LoginNeeded)
 		facts = append([]string{livez.Err}, facts...)
 	case livez.Code == 0:
-		l.level, l.status = theme.Bad, "unreachable"
+		l.level, l.status = theme.Bad, string(cmp.Or(livez.Failure, cluster.Unreachable))
+		if d.health.Down { // only the heartbeat tells a server that hangs from one that cannot be reached
+			l.status = d.health.Name()
+		}
+		l.released = string(cluster.Unreachable)
 		facts = append([]string{livez.Err}, facts...)
 		if !d.health.LastOK.IsZero() {
 			facts = append([]string{"last response " + figure.Age(now.Sub(d.health.LastOK)) + " ago"}, facts...)

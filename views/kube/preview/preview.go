@@ -422,9 +422,9 @@ func (p *preview) trouble(t *sheet) {
 	case h.Sick, h.Down && h.Failure == cluster.LoginNeeded:
 		why = strings.ToUpper(h.Why[:1]) + h.Why[1:]
 	case h.Down && h.LastOK.IsZero():
-		why = "No response from the API server"
+		why = "The API server is " + h.Name()
 	case h.Down:
-		why = "No response from the API server for " + figure.Age(t.now.Sub(h.LastOK))
+		why = "The API server has been " + h.Name() + " for " + figure.Age(t.now.Sub(h.LastOK))
 	case errors.Is(p.err, document.ErrDeleted):
 		style, why = theme.Gone, p.opened.Object.Kind+" "+document.NameOf(p.opened.Object)+" was deleted"
 	case p.err != nil:
