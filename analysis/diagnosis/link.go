@@ -5,7 +5,6 @@ import (
 	"path"
 	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"fathom/internal/finding"
@@ -102,7 +101,8 @@ func explains(cause, victim *Fault, found *examination) bool {
 		return false
 	case cause.Of.GVR == kinds.Nodes() && cause.Severity < finding.Critical:
 		lacksSpace := found.Error.Class == logline.NoSpace && cause.Cause == "disk full"
-		return lacksSpace || cause.Cause == victim.Cause || victim.Cause == "evicted" && strings.Contains(cause.Why, "Pressure")
+		hasEvicted := victim.Cause == "evicted" && cause.Reason.Evicts
+		return lacksSpace || hasEvicted || cause.Cause == victim.Cause
 	case cause.Cause == StuckDeletion, cause.Cause == "no address": // clients in the cluster still get through
 		return !victim.MayBeVictim() || cause.Cause == StuckDeletion && cause.Severity > finding.Info
 	default:

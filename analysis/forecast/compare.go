@@ -163,7 +163,7 @@ func distinct(lists ...[]kinds.ObjectName) []kinds.ObjectName {
 func (c *comparer) when(check diagnosis.Check, change Change) When {
 	// Pods take their template, and the addresses in a ConfigMap, only when they start.
 	isOwnTemplate := change.Name() == check.Object && slices.Contains([]string{"apps", "batch"}, check.Object.Group)
-	isReadAtStart := change.Of.Kind == "ConfigMap" && strings.Contains(check.Subject, "(ConfigMap "+change.Name().Name+")")
+	isReadAtStart := change.Of.Kind == "ConfigMap" && check.ConfigMap == change.Name().Name
 	needsNewPod := check.IsLatent || check.IsOfPods || isOwnTemplate && check.Subject != "nodes" || isReadAtStart
 
 	switch {

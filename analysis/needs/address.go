@@ -24,10 +24,11 @@ type address struct {
 	service    kinds.ObjectName
 	qualified  bool // by ".svc", so that it can only be a Service
 
-	source  string // "environment variable DB_HOST (ConfigMap settings)"
-	dialled bool   // its scheme, its port or its variable's name says that it is connected to
-	paired  bool   // the port is that of another variable
-	inDoubt bool   // the container may see another value
+	source    string // "environment variable DB_HOST (ConfigMap settings)"
+	configMap string // that the value comes from, if any
+	dialled   bool   // its scheme, its port or its variable's name says that it is connected to
+	paired    bool   // the port is that of another variable
+	inDoubt   bool   // the container may see another value
 }
 
 var (
@@ -164,8 +165,9 @@ func (a address) locate(namespace, variable string, settings map[string]setting)
 	a.dialled = a.dialled && !slices.Contains([]string{"false", "0", "no"}, strings.ToLower(settings[feature+"_ENABLED"].value))
 
 	a.source = "environment variable " + variable
-	if from := settings[variable].configMap; from != "" {
-		a.source += " (ConfigMap " + from + ")"
+	a.configMap = settings[variable].configMap
+	if a.configMap != "" {
+		a.source += " (ConfigMap " + a.configMap + ")"
 	}
 
 	if prefix, isHost := strings.CutSuffix(variable, "HOST"); isHost && a.port == "" {
@@ -185,7 +187,7 @@ func (a address) locate(namespace, variable string, settings map[string]setting)
 func (a address) check(service *kinds.ServiceRow) (problem *Problem, firm bool) {
 	text := fmt.Sprintf("%s points to %s, but Service %s/%s", a.source, strings.TrimSuffix(a.host+":"+a.port, ":"), a.service.Namespace, a.service.Name)
 	if service == nil {
-		return &Problem{Object: a.service, Source: a.source, Absent: true, Short: "no Service " + a.service.Name,
+		return &Problem{Object: a.service, Source: a.source, ConfigMap: a.configMap, Absent: true, Short: "no Service " + a.service.Name,
 			Text: text + " does not exist"}, a.qualified && !a.inDoubt
 	}
 
@@ -194,6 +196,6 @@ func (a address) check(service *kinds.ServiceRow) (problem *Problem, firm bool) 
 		return nil, false
 	}
 
-	return &Problem{Object: a.service, Source: a.source, Short: "Service " + a.service.Name + " has no port " + a.port,
+	return &Problem{Object: a.service, Source: a.source, ConfigMap: a.configMap, Short: "Service " + a.service.Name + " has no port " + a.port,
 		Text: text + " only exposes " + service.Ports}, !a.paired && !a.inDoubt
 }

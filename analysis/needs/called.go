@@ -21,6 +21,7 @@ type Call struct {
 	Host, Port string           // the port may be empty
 	Scheme     string           // of a URL
 	Source     string           // "environment variable DB_HOST"
+	ConfigMap  string           // that the address comes from, if any
 }
 
 // String returns a clause.
@@ -29,7 +30,7 @@ func (c Call) String() string {
 }
 
 func (a address) call() Call {
-	return Call{Service: a.service, Host: a.host, Port: cmp.Or(a.port, usualPorts[a.scheme]), Scheme: a.scheme, Source: a.source}
+	return Call{Service: a.service, Host: a.host, Port: cmp.Or(a.port, usualPorts[a.scheme]), Scheme: a.scheme, Source: a.source, ConfigMap: a.configMap}
 }
 
 // Calls returns the addresses of a pod. Their Services need not exist.

@@ -35,12 +35,13 @@ type Objects map[kinds.ObjectName]Object
 
 // Problem is an unmet need or a wrong address.
 type Problem struct {
-	Object kinds.ObjectName
-	Absent bool   // the object itself, and not only a key or a port
-	Short  string // for a row
-	Text   string // a clause without a period
-	Source string // of an address; see [Call]
-	Quota  string // a sentence, if a ResourceQuota prevents creating the object
+	Object    kinds.ObjectName
+	Absent    bool   // the object itself, and not only a key or a port
+	Short     string // for a row
+	Text      string // a clause without a period
+	Source    string // of an address; see [Call]
+	ConfigMap string // of an address
+	Quota     string // a sentence, if a ResourceQuota prevents creating the object
 }
 
 // OfPod returns the needs of a pod. Keys of Secrets are left out, because metadata does not have them.

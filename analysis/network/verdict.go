@@ -12,10 +12,11 @@ import (
 
 // Problem is a certain reason why requests of a route fail.
 type Problem struct {
-	Cause, Why string
-	Short      string           // for a row, if Why is too long for one
-	Origin     kinds.ObjectName // the Gateway or Service that is broken, if it is not the route
-	Grace      time.Duration    // how long that is normal after a change of the route
+	Cause, Why  string
+	Short       string           // for a row, if Why is too long for one
+	Origin      kinds.ObjectName // the Gateway or Service that is broken, if it is not the route
+	Grace       time.Duration    // how long that is normal after a change of the route
+	MissingPort string           // NAMESPACE/SERVICE:PORT, if the Service lacks that port
 
 	object kinds.ObjectName // which declares the route or, as a canary does, its backend
 }
@@ -158,7 +159,7 @@ func (c *cluster) judgeBackend(r *Route, b Backend) (_ Problem, gap string) {
 	case s.ExternalName != "":
 		return Problem{Cause: "no service", Why: why, Origin: s.name()}, ""
 	default:
-		return Problem{Cause: "wrong port", Why: why}, ""
+		return Problem{Cause: "wrong port", Why: why, MissingPort: b.Namespace + "/" + b.Name + ":" + b.Port}, ""
 	}
 
 	if s == nil || s.ExternalName != "" {

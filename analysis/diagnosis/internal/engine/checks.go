@@ -3,7 +3,6 @@ package engine
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"fathom/analysis/diagnosis/internal/rules"
 	"fathom/analysis/refs"
@@ -49,7 +48,7 @@ func checksOf(x *rules.Suspect, first rules.Reason) (all []rules.Check) {
 	for _, why := range append([]rules.Reason{first}, first.Further...) {
 		check := rules.Check{Object: x.Of.NameOf(x), Reason: why, Severity: x.Severity, Affects: x.Affects, IsLatent: why.Cause == "quota"}
 		if slices.Contains(repeatable, why.Cause) {
-			check.Subject, _, _ = strings.Cut(cmp.Or(why.Short, why.Why), ", only ")
+			check.Subject = cmp.Or(why.MissingPort, why.Short, why.Why)
 		}
 
 		if !check.Passed() {

@@ -12,6 +12,8 @@ import (
 type Check struct {
 	Object  kinds.ObjectName
 	Subject string // tells the checks of one object apart
+	// ConfigMap has the address that was checked, if that comes from one.
+	ConfigMap string
 
 	Reason   // without a Cause if it has passed; its Culprit is then what the object relies on
 	Severity finding.Severity

@@ -32,7 +32,9 @@ type Reason struct {
 	ProbeOutput string   // of a command
 	Silent      string   // who does not say why. An event may, see addEvent.
 	Node        string   // the node that is lost, if that is the cause
+	MissingPort string   // of a route's backend. Unlike Why, it stays the same when the Service's other ports change.
 	NoVolume    string   // for a volume claim, and for who needs it: how Why goes on after "… is not bound"
+	Evicts      bool     // a node's condition makes its kubelet evict pods
 	Protected   bool     // see [Fault]
 }
 

@@ -126,7 +126,8 @@ func (o routeObject) withStatus(route finding.Verdict, now time.Time) finding.Ve
 }
 
 func (o routeObject) suspect(of kinds.Resource, problem network.Problem, level finding.Severity, now time.Time) *rules.Suspect {
-	x := &rules.Suspect{Meta: o.Meta, Of: of, Row: o.row, Severity: level, ReadAt: now, Reason: rules.Reason{Cause: problem.Cause, Short: problem.Short, Why: problem.Why}}
+	x := &rules.Suspect{Meta: o.Meta, Of: of, Row: o.row, Severity: level, ReadAt: now}
+	x.Reason = rules.Reason{Cause: problem.Cause, Short: problem.Short, Why: problem.Why, MissingPort: problem.MissingPort}
 
 	// When the problem began is unknown, unless the object has just changed.
 	if now.Sub(o.changed) < problem.Grace {

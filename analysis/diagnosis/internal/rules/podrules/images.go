@@ -25,17 +25,17 @@ var missingPullSecrets = regexp.MustCompile(`pull secrets \(([^)]+)\)`)
 func imagePull(p *kinds.PodRow, events podEvents) *rules.Reason {
 	said, status := p.Message, cmp.Or(p.Blocked, p.Status)
 
-	image := "the image"
+	var reference string
 	wanted := "" // the pod's image may have been changed since an event
 	if m := quotedImage.FindStringSubmatch(said); m != nil {
-		image = "image " + m[1]
+		reference = m[1]
 		wanted = m[1] + `"`
 	}
 
 	if e := events.ofContainer(p.Failing).latest("Failed", `image "`+wanted); e != nil {
 		said = e.Message
 		if m := quotedImage.FindStringSubmatch(said); m != nil {
-			image = "image " + m[1]
+			reference = m[1]
 		}
 	}
 
@@ -43,8 +43,12 @@ func imagePull(p *kinds.PodRow, events podEvents) *rules.Reason {
 	has := func(parts ...string) bool { return rules.ContainsAny(words, parts...) }
 	quote := ": " + rules.WithPeriod(pullLayers.ReplaceAllString(withoutQueries(said), ""))
 
+	image, isNamed := "the image", reference != ""
+	if isNamed {
+		image = "image " + reference
+	}
+
 	why := &rules.Reason{Cause: rules.ImagePullCause, Short: "cannot pull " + image}
-	reference, isNamed := strings.CutPrefix(image, "image ")
 
 	blameImage := func(short string) {
 		if why.Short = short + image; isNamed {

@@ -55,9 +55,9 @@ func joins(n *kinds.NodeRow, now time.Time) bool {
 
 // pressures are the conditions that Kubernetes itself acts on.
 var pressures = map[string]rules.Reason{
-	"DiskPressure":       {Cause: "disk full", Why: "DiskPressure: the kubelet is evicting pods and rejecting new ones."},
-	"MemoryPressure":     {Cause: "out of memory", Why: "MemoryPressure: the kubelet is evicting pods."},
-	"PIDPressure":        {Cause: "too many processes", Why: "PIDPressure: the kubelet is evicting pods."},
+	"DiskPressure":       {Cause: "disk full", Why: "DiskPressure: the kubelet is evicting pods and rejecting new ones.", Evicts: true},
+	"MemoryPressure":     {Cause: "out of memory", Why: "MemoryPressure: the kubelet is evicting pods.", Evicts: true},
+	"PIDPressure":        {Cause: "too many processes", Why: "PIDPressure: the kubelet is evicting pods.", Evicts: true},
 	"NetworkUnavailable": {Cause: "network", Why: "NetworkUnavailable: the node's network is not configured."},
 }
 

@@ -90,13 +90,13 @@ func checkNeeds(ctx context.Context, s *rules.Facts, needed needs.Templates, tem
 		add(checkPullSecrets(templates[i], report))
 
 		for _, call := range report.Calls {
-			add(rules.Check{Subject: call.Source, Reason: rules.Reason{Culprit: call.Service}})
+			add(rules.Check{Subject: call.Source, ConfigMap: call.ConfigMap, Reason: rules.Reason{Culprit: call.Service}})
 		}
 		for _, p := range slices.Concat(report.Addresses, report.Doubtful) {
-			add(rules.Check{Subject: p.Source, Reason: LeadsNowhere([]needs.Problem{p}), Severity: finding.Critical, IsHint: true})
+			add(rules.Check{Subject: p.Source, ConfigMap: p.ConfigMap, Reason: LeadsNowhere([]needs.Problem{p}), Severity: finding.Critical, IsHint: true})
 		}
 		for _, call := range blocked[report] {
-			add(rules.Check{Subject: call.Source, Reason: call.why, Severity: finding.Critical})
+			add(rules.Check{Subject: call.Source, ConfigMap: call.ConfigMap, Reason: call.why, Severity: finding.Critical})
 		}
 	}
 
