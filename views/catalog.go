@@ -246,18 +246,11 @@ func (c *Catalog) resourceView(name string) (string, error) {
 	}
 	res, ok := rs.Lookup(name)
 	if !ok {
-		msg := fmt.Sprintf("%q is neither a view nor a resource in this cluster", name)
-		if rs.Incomplete {
-			msg = fmt.Sprintf("%q is neither a view nor a resource in the dump", name)
-		}
 		near := c.names(name)
 		if len(near) == 0 {
 			near = c.names(name[:min(len(name), 3)])
 		}
-		if len(near) > 0 {
-			msg += "; did you mean " + strings.Join(near[:min(3, len(near))], ", ") + "?"
-		}
-		return "", &pane.UnknownError{Msg: msg, Ask: c.askAgain}
+		return "", &UnknownNameError{name: name, similar: near[:min(3, len(near))], isOfDump: rs.Incomplete, ask: c.askAgain}
 	}
 	return res.FullName(), nil
 }
@@ -265,17 +258,22 @@ func (c *Catalog) resourceView(name string) (string, error) {
 // undiscovered implements [Env.Undiscovered].
 func (c *Catalog) undiscovered(subject, instead string) error {
 	msg := subject + ": API discovery has not completed; try again in a moment"
-	if cause := c.DiscoveryFailure(); cause != "" {
+	cause := c.DiscoveryFailure()
+	if cause != "" {
 		msg = subject + ": API discovery failed: " + cause
 	}
 	if instead != "" {
 		msg += "; or " + instead
 	}
 
+	var err error = &pane.UnknownError{Msg: msg, Ask: c.AwaitDiscovery}
 	if c.env.Hub == nil || c.failure.Load() != nil {
-		return errors.New(msg)
+		err = errors.New(msg)
 	}
-	return &pane.UnknownError{Msg: msg, Ask: c.AwaitDiscovery}
+	if cause != "" {
+		return DiscoveryError{err}
+	}
+	return err
 }
 
 // DiscoveryFailure says why the cluster's resources are not known, as untrusted text. It is empty if waiting may help.

@@ -108,15 +108,15 @@ func readKey(ctx context.Context, c *cluster.Cluster, key string) (kv *mvccpb.Ke
 		})
 }
 
-// asSeen returns a conflict if the key has changed since the user saw it.
-func asSeen(t actions.Target, rev int64, kv *mvccpb.KeyValue) error {
+// asSeen returns a conflict if the key has changed since the user saw it. outcome says what became of the write.
+func asSeen(t actions.Target, rev int64, kv *mvccpb.KeyValue, outcome string) error {
 	switch {
 	case rev == 0 && kv != nil:
-		return &actions.ConflictError{Reason: fmt.Sprintf("%s already exists (create revision %d, mod revision %d); nothing was sent. Edit the key instead", t, kv.CreateRevision, kv.ModRevision)}
+		return &actions.ConflictError{Reason: fmt.Sprintf("%s already exists (create revision %d, mod revision %d); %s. Edit the key instead", t, kv.CreateRevision, kv.ModRevision, outcome)}
 	case rev != 0 && kv == nil:
-		return &actions.ConflictError{Reason: fmt.Sprintf("%s was deleted after it was read at revision %d; nothing was sent", t, rev)}
+		return &actions.ConflictError{Reason: fmt.Sprintf("%s was deleted after it was read at revision %d; %s", t, rev, outcome)}
 	case kv != nil && kv.ModRevision != rev:
-		return &actions.ConflictError{Reason: fmt.Sprintf("%s was modified at revision %d, after it was read at revision %d; nothing was sent. Reload the key", t, kv.ModRevision, rev)}
+		return &actions.ConflictError{Reason: fmt.Sprintf("%s was modified at revision %d, after it was read at revision %d; %s. Reload the key", t, kv.ModRevision, rev, outcome)}
 	}
 	return nil
 }
@@ -129,7 +129,7 @@ func planKey(ctx context.Context, c *cluster.Cluster, t actions.Target) (rev int
 	if kv, conn, err = readKey(ctx, c, t.Name); err != nil {
 		return 0, nil, nil, err
 	}
-	return rev, kv, conn, asSeen(t, rev, kv)
+	return rev, kv, conn, asSeen(t, rev, kv, "nothing was sent")
 }
 
 // previewKey is like planKey, but returns a refusal if the write is not possible, so that the dialog does not ask for
@@ -165,8 +165,8 @@ func commit(ctx context.Context, conn *cluster.Member, t actions.Target, rev int
 	if len(resp.Responses) == 1 && len(resp.Responses[0].GetResponseRange().GetKvs()) == 1 {
 		now = resp.Responses[0].GetResponseRange().Kvs[0]
 	}
-	if err := asSeen(t, rev, now); err != nil {
-		return 0, &actions.ConflictError{Reason: strings.ReplaceAll(err.Error(), "nothing was sent", "etcd rejected the write, so nothing was changed")}
+	if err := asSeen(t, rev, now, "etcd rejected the write, so nothing was changed"); err != nil {
+		return 0, err
 	}
 	return 0, &actions.ConflictError{Reason: fmt.Sprintf("%s was modified concurrently: etcd rejected the write, so nothing was changed", t)}
 }

@@ -49,6 +49,9 @@ func (p *Plan) decide(s *survey) error {
 	}
 
 	chosen, err := s.chooseSource()
+	if needed, ok := errors.AsType[SnapshotNeeded](err); ok {
+		return SnapshotNeeded(failure.Why+" ") + needed
+	}
 	if err != nil {
 		return fmt.Errorf("%s %w", failure.Why, err)
 	}
@@ -158,8 +161,8 @@ func (p *Plan) decideCorrupt(s *survey) error {
 		return p.restore(s, why+" No hash is shared by a majority of voting members.", s.namedSource())
 	}
 	if majority == nil {
-		return errors.New(why + " No hash is shared by a majority of voting members, so the correct data cannot be identified. " +
-			"Start the members that are down, or specify a snapshot from before the alarm: fathom recover FILE")
+		return SnapshotNeeded(why + " No hash is shared by a majority of voting members, so the correct data cannot be identified. " +
+			"Start the members that are down, or specify a snapshot from before the alarm")
 	}
 
 	hash := s.hashes[majority[0].ID]

@@ -61,8 +61,18 @@ func (s *survey) chooseSource() (*source, error) {
 		others = "If the data is intact on " + labels(peers) + ", run fathom recover there"
 	}
 
-	return nil, fmt.Errorf("fathom found nothing to restore (%s). %s. "+
-		"Otherwise specify a snapshot: fathom recover FILE", strings.Join(reasons, "; "), others)
+	return nil, SnapshotNeeded(fmt.Sprintf("fathom found nothing to restore (%s). %s. "+
+		"Otherwise specify a snapshot", strings.Join(reasons, "; "), others))
+}
+
+// SnapshotNeeded is a problem that the user can solve by naming a snapshot. Its text ends by asking for one.
+type SnapshotNeeded string
+
+func (e SnapshotNeeded) Error() string { return e.WithCommand("fathom recover") }
+
+// WithCommand returns the message for a place where the command is typed differently.
+func (e SnapshotNeeded) WithCommand(command string) string {
+	return string(e) + ": " + command + " FILE"
 }
 
 func (p *Plan) restore(s *survey, why string, chosen *source) error {
@@ -118,7 +128,7 @@ func (p *Plan) cautionIfFull(c *source) {
 func (s *survey) refuseSource(c *source) error {
 	problem := c.path + " cannot be restored: " + c.withoutPath(s.objection(c))
 	if provesUnusable(c.rejected) || errors.Is(c.rejected, errDrillFailed) {
-		problem += ". Specify another snapshot: fathom recover FILE"
+		return SnapshotNeeded(problem + ". Specify another snapshot")
 	}
 
 	return errors.New(problem)

@@ -394,7 +394,7 @@ func resolve(ctx context.Context, cat *views.Catalog, line, namespace string) (p
 	}
 	werr := cat.WaitForResources(wait)
 	if r, err = cat.ResolveWaiting(ctx, line, namespace); err != nil && werr != nil { // a view that waited for the answer opens without it
-		if cause := cat.DiscoveryFailure(); cause != "" && strings.Contains(err.Error(), cause) {
+		if _, hasCause := errors.AsType[views.DiscoveryError](err); hasCause {
 			return r, errors.New(err.Error())
 		}
 		err = fmt.Errorf("%v (%v)", err, werr) // not the user's mistake, whatever err is

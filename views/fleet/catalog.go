@@ -73,7 +73,10 @@ func (c *Catalog) Resolve(line, namespace string) (pane.Ref, error) {
 		}
 	}
 
-	message := strings.Replace(first.Error(), "in this cluster", "in any cluster that has answered", 1)
+	message := first.Error()
+	if unknown, ok := errors.AsType[*views.UnknownNameError](first); ok {
+		message = unknown.In("any cluster that has answered")
+	}
 	if causes := c.whyUndiscovered(); causes != "" && !c.first.Catalog.Knows(name) {
 		message = fmt.Sprintf("cannot resolve %q: %s", name, causes)
 	}

@@ -99,8 +99,11 @@ func (p *wayBack) read(ctx context.Context) (rows []feed.Row, beside any, err er
 			plan.Began = p.opened
 		}
 	}
+	if needed, ok := errors.AsType[recovery.SnapshotNeeded](err); ok {
+		return nil, sentence(needed.WithCommand(":recover")), nil
+	}
 	if err != nil {
-		return nil, sentence(strings.Replace(err.Error(), "fathom recover FILE", ":recover FILE", 1)), nil
+		return nil, sentence(err.Error()), nil
 	}
 	for i, s := range plan.Steps() {
 		rows = append(rows, &stepRow{feed.NamedRow{UID: s.ID, Name: s.Title}, s, int64(i + 1), slices.Contains(plan.Done, s.ID)})

@@ -149,6 +149,8 @@ type Evidence struct {
 	Recovery      *Recovery
 	Snapshot      Snapshot          `json:",omitzero"` // the newest of k3s or RKE2
 	Unknown       map[string]string // why something could not be read, by one of the constants below
+
+	needsRoot bool
 }
 
 // What can be unknown.
@@ -245,27 +247,32 @@ func (h *Host) name() string {
 func (l *looking) unknown(what string, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.Unknown[what] = cmp.Or(l.Unknown[what], whyUnreadable(err))
+
+	if l.Unknown[what] == "" {
+		l.Unknown[what] = whyUnreadable(err)
+		l.needsRoot = l.needsRoot || errors.Is(err, errNeedsRoot) || forbiddenPath(err) != nil
+	}
 }
 
-const useSudo = "; run fathom with sudo"
+var errNeedsRoot = errors.New("run fathom with sudo")
+
+// forbiddenPath returns nil unless the error is that of a file that this user may not read.
+func forbiddenPath(err error) *fs.PathError {
+	if path, ok := errors.AsType[*fs.PathError](err); ok && errors.Is(err, fs.ErrPermission) {
+		return path
+	}
+	return nil
+}
 
 func whyUnreadable(err error) string {
-	if path, ok := errors.AsType[*fs.PathError](err); ok && errors.Is(err, fs.ErrPermission) {
-		return "no permission to read " + path.Path + useSudo
+	if path := forbiddenPath(err); path != nil {
+		return "no permission to read " + path.Path + "; " + errNeedsRoot.Error()
 	}
 	return err.Error()
 }
 
 // NeedsRoot reports whether evidence is missing because this user may not read it.
-func (e *Evidence) NeedsRoot() bool {
-	for _, why := range e.Unknown {
-		if strings.HasSuffix(why, useSudo) {
-			return true
-		}
-	}
-	return false
-}
+func (e *Evidence) NeedsRoot() bool { return e.needsRoot }
 
 // maxFile is the size of the largest manifest, certificate or kubeconfig that is read.
 const maxFile = 1 << 20

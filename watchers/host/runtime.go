@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"net"
 	"path/filepath"
@@ -134,7 +135,7 @@ func (l *looking) runtime(ctx context.Context) {
 	probe, err := (&net.Dialer{}).DialContext(ctx, "unix", l.Path(r.Socket)) // gRPC makes text of its errors
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		l.unknown(OfContainers, errors.New("no permission to connect to "+r.Socket+useSudo))
+		l.unknown(OfContainers, fmt.Errorf("no permission to connect to %s; %w", r.Socket, errNeedsRoot))
 		return
 	case err != nil && (!l.RunsPods() || !l.Own() && !l.Exists("/run/lock") && !l.Exists(filepath.Dir(r.Socket))):
 		l.unknown(OfContainers, errors.New("no container runtime was found at "+l.Path(r.Socket)))

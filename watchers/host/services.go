@@ -99,7 +99,7 @@ func (h *Host) journalctl(ctx context.Context, unit string) (Log, error) {
 
 	out, err := exec.CommandContext(ctx, Program("journalctl"), args...).Output()
 	if len(out) == 0 && os.Geteuid() != 0 {
-		return nil, errors.New("journalctl returned no entries as a non-root user" + useSudo)
+		return nil, fmt.Errorf("journalctl returned no entries as a non-root user; %w", errNeedsRoot)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("journalctl: %w", err)
