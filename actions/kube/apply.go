@@ -28,7 +28,7 @@ import (
 type Applied struct {
 	Target actions.Target // without a UID
 	Object *unstructured.Unstructured
-	From   string // where it comes from, for messages
+	From   manifests.Position
 
 	repeated bool // it is in the files more than once
 }

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/actions"
+	"fathom/internal/manifests"
 	"fathom/internal/testutil/testactions"
 )
 
@@ -137,9 +138,9 @@ func testApply(t *testing.T) {
 	target := webTarget()
 	target.UID = ""
 	p := NewApply([]Applied{
-		{Target: target, From: "web.yaml, line 1", Object: &unstructured.Unstructured{Object: map[string]any{
+		{Target: target, From: manifests.Position{File: "web.yaml", Line: 1}, Object: &unstructured.Unstructured{Object: map[string]any{
 			"apiVersion": "apps/v1", "kind": "Deployment", "metadata": map[string]any{"name": "web"}, "spec": map[string]any{"replicas": int64(3)}}}},
-		{Target: actions.Target{Kind: "ConfigMap", Version: "v1", Resource: "configmaps", Namespace: "shop", Name: "ui"}, From: "web.yaml, line 9",
+		{Target: actions.Target{Kind: "ConfigMap", Version: "v1", Resource: "configmaps", Namespace: "shop", Name: "ui"}, From: manifests.Position{File: "web.yaml", Line: 9},
 			Object: &unstructured.Unstructured{Object: map[string]any{"apiVersion": "v1", "kind": "ConfigMap", "metadata": map[string]any{"name": "ui"}}}},
 	})
 	files := p.Target("web.yaml")

@@ -371,9 +371,6 @@ func (e *evidence) readTLSSecrets(ctx context.Context) {
 	var l certs.List
 	if e.Secrets {
 		l.OfSecrets(ctx, e.Reader)
-
-		// Ingresses only tell what uses a certificate.
-		l.Unread = slices.DeleteFunc(l.Unread, func(why string) bool { return strings.HasPrefix(why, "ingresses") })
 	} else {
 		e.unread[tlsSecrets] = notAsked
 	}

@@ -45,6 +45,8 @@ func (r *Row) GetName() string { return r.Where }
 type List struct {
 	Rows   []feed.Row
 	Unread []string
+	// UnreadUsers is for lists that only tell what uses a certificate.
+	UnreadUsers []string
 }
 
 func (l *List) add(kind, renew string, c host.Certificate) {
@@ -132,12 +134,15 @@ func (l *List) OfBundles(ctx context.Context, r watchers.Reader) {
 // OfSecrets adds the certificates of TLS Secrets. Reading these reads their keys too, which are dropped at once.
 func (l *List) OfSecrets(ctx context.Context, r watchers.Reader) {
 	users := map[string][]string{}
-	l.read(ctx, r, watchers.Query{GVR: kinds.Ingresses()}, func(o *unstructured.Unstructured) {
+
+	var ingresses List
+	ingresses.read(ctx, r, watchers.Query{GVR: kinds.Ingresses()}, func(o *unstructured.Unstructured) {
 		for _, tls := range watchers.ObjectsAt(o.Object, "spec", "tls") {
 			secret := o.GetNamespace() + "/" + watchers.TextAt(tls, "secretName")
 			users[secret] = append(users[secret], "ingress "+o.GetName())
 		}
 	})
+	l.UnreadUsers = ingresses.Unread
 
 	tlsSecrets := watchers.Query{GVR: secrets, Fields: "type=" + string(corev1.SecretTypeTLS)}
 	l.read(ctx, r, tlsSecrets, func(o *unstructured.Unstructured) {

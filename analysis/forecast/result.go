@@ -11,6 +11,7 @@ import (
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/internal/finding"
+	"fathom/internal/manifests"
 	"fathom/watchers/kinds"
 )
 
@@ -71,7 +72,7 @@ type Blame struct {
 	Changed kinds.ObjectName
 	Verb    string // created, changed or deleted
 	Field   string // empty unless it is changed
-	From    string // file and line; may be empty
+	From    manifests.Position
 }
 
 // String returns "Service shop/web spec.selector.app" or "ConfigMap shop/settings deleted".

@@ -25,6 +25,8 @@ type Answer struct {
 	Denied  string   // which rights are missing to read all roles and bindings
 	Unread  string   // which of them could not be read for another reason
 	Partial string   // why else these may not be all rows
+
+	isOfNamespace bool // Says only holds for one namespace
 }
 
 // Missing says which roles and bindings the answer lacks and why, or returns "".
@@ -55,7 +57,7 @@ func (c Cluster) CanI(ctx context.Context, typed, namespace string) (rows []feed
 	}
 	res, unlisted := c.API.Rules(ctx, in)
 	a, rules, err := q.ask(ctx, c.API.CanNow, one, policyRules(res))
-	if one != "" && one != namespace && strings.Contains(a.Says, " in namespace ") {
+	if one != "" && one != namespace && a.isOfNamespace {
 		a.Says += " Checked only namespace " + one + " (selected namespaces: " + namespace + ")."
 	}
 	if a.Notes = q.notes; unlisted != nil {
@@ -140,12 +142,12 @@ func (q Question) ask(ctx context.Context, can reviewer, ns string, rules []rbac
 	case ns == "":
 		where = " in all namespaces"
 	case !d.Allowed:
-		where = " in namespace " + ns
+		where, a.isOfNamespace = " in namespace "+ns, true
 	default:
 		var all cluster.Decision
-		where = " in namespace " + ns + ", but not in all namespaces"
+		where, a.isOfNamespace = " in namespace "+ns+", but not in all namespaces", true
 		if all, err = q.decide(ctx, can, ""); all.Allowed {
-			d, where = all, " in all namespaces"
+			d, where, a.isOfNamespace = all, " in all namespaces", false
 		}
 	}
 	if err != nil {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -94,14 +93,11 @@ func pathOfObject(name kinds.ObjectName) string {
 }
 
 func (r *forecastReport) describe(found forecast.Finding, status string) reportedFinding {
-	file, number, _ := strings.Cut(found.From, ", line ")
-	line, _ := strconv.Atoi(number) // 0 if it is not known
-
 	out := reportedFinding{
 		Status: status, Category: found.Category, Severity: found.Severity.String(), When: found.When,
 		Object: pathOfObject(found.Object), Cause: found.Cause, Why: r.clean(found.Why), Unless: r.clean(found.Doubt), Affects: []string{},
-		Change: reportedChange{Object: pathOfObject(found.Changed), Verb: found.Verb, Field: r.clean(found.Field), File: r.clean(file), Line: line},
-		text:   r.clean(found.Sentences()), blame: r.clean("Change: " + found.Blame.String() + " (" + found.From + ")"),
+		Change: reportedChange{Object: pathOfObject(found.Changed), Verb: found.Verb, Field: r.clean(found.Field), File: r.clean(found.From.File), Line: found.From.Line},
+		text:   r.clean(found.Sentences()), blame: r.clean("Change: " + found.Blame.String() + " (" + found.From.String() + ")"),
 	}
 	for _, other := range found.Affects {
 		out.Affects = append(out.Affects, pathOfObject(other))

@@ -22,9 +22,24 @@ import (
 	"fathom/internal/yamltext"
 )
 
+// Position is where an object begins. It is zero for one that does not come from a file.
+type Position struct {
+	File string
+	Line int
+}
+
+// String returns "web.yaml, line 7".
+func (p Position) String() string {
+	if p == (Position{}) {
+		return ""
+	}
+
+	return fmt.Sprintf("%s, line %d", p.File, p.Line)
+}
+
 // Manifest is an object in a file.
 type Manifest struct {
-	From   string // file and line
+	From   Position
 	Object *unstructured.Unstructured
 }
 
@@ -101,7 +116,7 @@ func appendObjects(all []Manifest, path, name string, text []byte) ([]Manifest, 
 			return nil, fmt.Errorf("%s, %w", name, err)
 		}
 		for _, o := range found {
-			all = append(all, Manifest{From: fmt.Sprintf("%s, line %d", name, doc.Line), Object: o})
+			all = append(all, Manifest{From: Position{name, doc.Line}, Object: o})
 		}
 		if len(all) > maxObjects {
 			return nil, fmt.Errorf("%s exceeds the limit of 10,000 objects: apply it in smaller batches", path)

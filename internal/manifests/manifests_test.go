@@ -21,7 +21,7 @@ func TestRead(t *testing.T) {
 	write("b.json", "{\n\t\"apiVersion\": \"v1\", \"kind\": \"List\", \"items\": [{\"apiVersion\": \"v1\", \"kind\": \"Secret\", \"metadata\": {\"name\": \"c\"}}]}")
 	write("README", "nothing")
 	all, err := Read(dir)
-	if err != nil || len(all) != 3 || all[1].Object.GetName() != "b" || all[1].From != "a.yaml, line 7" || all[2].Object.GetKind() != "Secret" {
+	if err != nil || len(all) != 3 || all[1].Object.GetName() != "b" || all[1].From.String() != "a.yaml, line 7" || all[2].Object.GetKind() != "Secret" {
 		t.Errorf("%+v, %v", all, err)
 	}
 	for text, want := range map[string]string{

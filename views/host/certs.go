@@ -130,6 +130,7 @@ func (p *certificates) readObjects(ctx context.Context, l *certs.List) []coverag
 	l.OfBundles(within, env.Hub)
 	if p.secrets.Load() {
 		l.OfSecrets(ctx, env.Hub)
+		l.Unread = append(l.Unread, l.UnreadUsers...)
 	}
 
 	return ledger.Gaps()

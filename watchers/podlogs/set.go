@@ -337,7 +337,7 @@ func (s *Set) State() feed.State {
 		st := feed.State{Phase: feed.Live, Since: list.Since, Doing: "not started"}
 		switch {
 		case len(s.there) == 0:
-			st.Doing = "no pods"
+			st.Doing = NoPods
 		case len(s.read) > 0:
 			st.Doing = "ended"
 		case s.opt.Previous:
@@ -383,3 +383,6 @@ func (s *Set) Close() {
 	}
 	clear(s.pods)
 }
+
+// NoPods is what a [Set] is doing while no pod matches.
+const NoPods = "no pods"

@@ -90,7 +90,7 @@ func (p *logsPane) followGaps() []string {
 	switch {
 	case p.state.Partial, p.state.Phase == feed.Stale && len(gaps) == 0:
 		return append(gaps, p.state.Why)
-	case p.state.Doing == "no pods":
+	case p.state.Doing == podlogs.NoPods:
 		return []string{p.whyUnfollowed() + " Waiting for one."}
 	default:
 		return gaps

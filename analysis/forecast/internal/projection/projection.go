@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/analysis/schedule"
+	"fathom/internal/manifests"
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
@@ -28,7 +29,7 @@ type Change struct {
 	After  *unstructured.Unstructured // nil if the object is deleted
 	// Orphans means that a deletion leaves the object's dependents.
 	Orphans bool
-	From    string // file and line; may be empty
+	From    manifests.Position
 }
 
 // Object returns the new version or, of a deletion, the last.
