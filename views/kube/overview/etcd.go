@@ -61,6 +61,7 @@ func (d *data) quorumLine(now time.Time) (l line, details []line) {
 	l.value, l.total, l.stale = new(int64(q.Up())), new(int64(q.Voters)), aged(e.State, now)
 	l.status = fmt.Sprintf("quorum %d/%d", q.Up(), q.Voters)
 	var facts []string
+	var briefFact string // if there is a shorter form
 	switch {
 	case q.NoAnswer():
 		l.level = theme.Bad
@@ -81,11 +82,12 @@ func (d *data) quorumLine(now time.Time) (l line, details []line) {
 	default:
 		l.level = theme.Good
 		facts = append(facts, fmt.Sprintf("%d more can fail", q.CanLose))
+		briefFact = fmt.Sprintf("%d can fail", q.CanLose)
 	}
 	if q.Has && q.Up()+q.Unknown < q.Voters {
 		l.level = theme.Warn
 	}
-	l.brief = kube.JoinDotted(l.status, strings.Replace(strings.Join(facts, ""), " more", "", 1))
+	l.brief = kube.JoinDotted(l.status, cmp.Or(briefFact, strings.Join(facts, "")))
 	if q.Leader != 0 {
 		facts = append(facts, "leader "+cmp.Or(q.LeaderName, fmt.Sprintf("%x", q.Leader)))
 	}

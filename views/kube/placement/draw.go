@@ -166,9 +166,9 @@ func (p *placement) Summary() (spans []draw.Span) {
 }
 
 func (p *placement) drawHead(a draw.Area) {
-	load, spans := safe.String(p.describeLoad()), p.Summary()
+	load, spans := safe.String(p.describeLoad(false)), p.Summary()
 	if isCrowded := draw.SpansWidth(spans)+load.Width()+3 > a.W(); isCrowded && p.filtered == nil && p.pic.query.matcher != nil {
-		load = safe.String(strings.TrimPrefix(p.describeLoad(), "cpu, mem "))
+		load = safe.String(p.describeLoad(true))
 		spans = []draw.Span{{Text: safe.String(p.pic.tally.String())}} // the other panes name the selection
 	}
 	end := a.W() - load.Width() - 1

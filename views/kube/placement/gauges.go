@@ -95,12 +95,17 @@ func (p *placement) percent(g resourceGauge) safe.Text {
 }
 
 // describeLoad says what the bars stand for.
-func (p *placement) describeLoad() string {
+func (p *placement) describeLoad(isBrief bool) string {
+	resources := "cpu, mem "
+	if isBrief {
+		resources = ""
+	}
+
 	switch usage := p.pic.query.usage; {
 	case usage == nil:
-		return "cpu, mem requested"
+		return resources + "requested"
 	case usage.Current():
-		return "cpu, mem used"
+		return resources + "used"
 	case usage.Gen == 0:
 		return "reading usage"
 	default:
