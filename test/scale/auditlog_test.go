@@ -23,7 +23,7 @@ import (
 
 const (
 	auditLogSize   = 1e9
-	auditLogRatio  = 3 // jq's time against fathom's
+	auditLogRatio  = 1.0 / 3 // against jq
 	auditLogMemory = 200e6
 )
 
@@ -95,8 +95,7 @@ func TestScaleAuditLog(t *testing.T) {
 		t.Errorf("stderr: %q", messages)
 	}
 
-	ratio, peak := reference.Seconds()/took.Seconds(), cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss<<10
-	if t.Logf("%s, %.1f x as fast as jq (%s), %s", sec(took), ratio, sec(reference), mb(peak)); ratio < auditLogRatio || peak > auditLogMemory {
-		t.Errorf("want at least %d x, within %s", auditLogRatio, mb(auditLogMemory))
-	}
+	judge(t,
+		checkRatio(gate(auditLogRatio), "summarising the audit log", took, reference, "jq"),
+		gate[int64](auditLogMemory).check("resident memory at its peak", cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss<<10, mb))
 }

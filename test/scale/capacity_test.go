@@ -43,10 +43,8 @@ func TestScaleCapacity(t *testing.T) {
 	}
 
 	for _, view := range views[1:] {
-		ratio := median(times[view]).Seconds() / median(times["pods"]).Seconds()
-
-		if r.note("print %s: %.2f x %s, %s", view, ratio, sec(median(times["pods"])), mb(peaks[view])); ratio > capacityRatio || peaks[view] > capacityMemory {
-			t.Errorf("print %s: want at most %.1f x and %s", view, capacityRatio, mb(capacityMemory))
-		}
+		judge(t,
+			checkRatio(gate(capacityRatio), "print "+view, median(times[view]), median(times["pods"]), "print pods"),
+			gate[int64](capacityMemory).check("print "+view+": resident memory at its peak", peaks[view], mb))
 	}
 }

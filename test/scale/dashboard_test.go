@@ -13,7 +13,6 @@ import (
 // The dashboard's targets.
 const (
 	dashboardMemory = 1.3  // against the overview
-	dashboardKeys   = 2.0  // against the pod list, at p99
 	dashboardBytes  = 1000 // per second, when idle
 )
 
@@ -42,18 +41,10 @@ func TestScaleDashboard(t *testing.T) {
 	overview := r.measureRest("overview", func(s *pty.Screen) bool { return live("overview")(s) && !s.Contains("still reading") })
 	dashboard := r.measureRest("dashboard", showsDashboard)
 
-	for _, result := range []struct {
-		what        string
-		got, target float64
-	}{
-		{"keys at p99, against the pod list", float64(median(inDashboard)) / float64(median(inPods)), dashboardKeys},
-		{"memory, against the overview", float64(dashboard.Memory.RSS) / float64(overview.Memory.RSS), dashboardMemory},
-		{"idle bytes per second", dashboard.Idle.Bytes, dashboardBytes},
-	} {
-		if r.note("%s: %.2f", result.what, result.got); result.got > result.target {
-			t.Errorf("%s: %.2f, want at most %.1f", result.what, result.got, result.target)
-		}
-	}
+	judge(t,
+		checkRatio(dashboardKeysGoal, "key to paint, p99", median(inDashboard), median(inPods), "pod list"),
+		gate(dashboardMemory).check("memory, against the overview", float64(dashboard.Memory.RSS)/float64(overview.Memory.RSS), factor),
+		gate[float64](dashboardBytes).check("idle: bytes to the terminal", dashboard.Idle.Bytes, rate))
 }
 
 func showsDashboard(s *pty.Screen) bool {

@@ -33,9 +33,8 @@ func TestScaleDistant(t *testing.T) {
 	}
 	slices.Sort(delays)
 
-	if t.Logf("print faults is slower by %v", delays); delays[2] > 40*roundTrip {
-		t.Error("the median is more than 40 round trips")
-	}
+	t.Logf("print faults is slower by %v", delays)
+	judge(t, gate(40*roundTrip).check("print faults, slower than on loopback", delays[2], ms))
 
 	screen := testcluster.Open(t, 200, 60, far, "faults -n shop")
 	screen.WaitFor(" kinds")
@@ -46,8 +45,5 @@ func TestScaleDistant(t *testing.T) {
 	broken := time.Now()
 	screen.WaitFor("out of gears")
 
-	took := time.Since(broken)
-	if t.Logf("a broken custom resource shows after %v", took); took > 5*time.Second {
-		t.Error("that is more than 5 s")
-	}
+	judge(t, gate(5*time.Second).check("a custom resource breaks, until it is on screen", time.Since(broken), ms))
 }

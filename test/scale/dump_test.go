@@ -3,7 +3,6 @@
 package scale
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -34,11 +33,7 @@ func TestScaleDumps(t *testing.T) {
 	}
 
 	r.measureDumps()
-	for _, l := range r.dumpLines() {
-		if r.note("%s: %s", l.what, l.fathom); !l.ok && l.gate {
-			t.Errorf("%s: %s, must reach %s", l.what, l.fathom, l.must)
-		}
-	}
+	judge(t, r.dumpLines()...)
 }
 
 // measureDumps leaves out a big cluster, for whose pods kubectl needs more memory than the machine has left.
@@ -93,22 +88,14 @@ func (r *scaleRun) dumpLines() []line {
 	}
 
 	d := &r.f.Dumps
-	took := median(d.Archive.Complete)
-	ratio := took.Seconds() / median(d.API.Complete).Seconds()
-	peak := func(l loading, most int64) line {
-		return line{what: "the same: resident memory at its peak", must: mb(most), fathom: mb(l.Peak), ok: l.Peak <= most, gate: true}
-	}
-
-	writing := d.Writing.Seconds() / d.KubectlWriting.Seconds()
+	writing := checkRatio(gate(2.0), "writing fathom dump", d.Writing, d.KubectlWriting, "kubectl get -o json")
+	writing.fathom += ", " + sec(d.WritingCPU) + " of CPU"
 
 	return []line{
-		{
-			what: "writing fathom dump", must: "2.0 x kubectl get -o json", ok: writing <= 2, gate: true,
-			fathom: fmt.Sprintf("%s = %.2f x, %s of CPU", sec(d.Writing), writing, sec(d.WritingCPU)),
-		},
-		{what: "from fathom dump: complete", must: "1.0 x API server", fathom: fmt.Sprintf("%s = %.2f x", sec(took), ratio), ok: ratio <= 1, gate: true},
-		peak(d.Archive, dumpMemory),
-		{what: "from kubectl get -o json: complete", fathom: sec(median(d.Kubectl.Complete)), ok: true},
-		peak(d.Kubectl, kubectlMemory),
+		writing,
+		checkRatio(dumpRatioGoal, "from fathom dump: complete", median(d.Archive.Complete), median(d.API.Complete), "API server"),
+		gate[int64](dumpMemory).check("from fathom dump: resident memory at its peak", d.Archive.Peak, mb),
+		{what: "from kubectl get -o json: complete", fathom: sec(median(d.Kubectl.Complete))},
+		gate[int64](kubectlMemory).check("from kubectl get -o json: resident memory at its peak", d.Kubectl.Peak, mb),
 	}
 }

@@ -21,7 +21,6 @@ const (
 	mergedContexts   = 10
 	refusingContexts = 40
 	fleetKeys        = 200
-	fleetKeysSlower  = 1.5 // against one cluster with as many pods as all contexts together
 )
 
 // TestScaleFleet merges ten contexts, each through its own loopback proxy to the same sandbox.
@@ -48,11 +47,7 @@ func TestScaleFleet(t *testing.T) {
 		ten = append(ten, timeFirstRows("--contexts", "up-*"))
 	}
 
-	ratio := median(ten).Seconds() / median(one).Seconds()
-	r.note("first rows: %s for one context, %s for ten = %.2f x", ms(median(one)), ms(median(ten)), ratio)
-	if ratio > 2 {
-		t.Errorf("the first rows of ten contexts take %.2f x as long as those of one, must reach 2.0 x", ratio)
-	}
+	judge(t, checkRatio(gate(2.0), "first rows of ten contexts", median(ten), median(one), "one context"))
 
 	r.measureClusterList(kubeconfig)
 	r.measureMerged(kubeconfig)
@@ -65,10 +60,9 @@ func (r *scaleRun) measureMerged(kubeconfig string) {
 	r.rest()
 
 	idle, used := d.cost(r.pids()["apiserver"], 20*time.Second), d.memory()
-	r.note("ten contexts, idle: %d MB, %s", used.RSS>>20, pct(idle.CPU))
-	if used.RSS > 200<<20 || idle.CPU > 3 {
-		r.t.Errorf("ten contexts take %d MB and %s when idle, must reach 200 MB and 3%%", used.RSS>>20, pct(idle.CPU))
-	}
+	judge(r.t,
+		gate[int64](200<<20).check("ten contexts, idle: resident memory", used.RSS, mb),
+		gate(3.0).check("ten contexts, idle: CPU", idle.CPU, pct))
 
 	r.compareKeys(d)
 }
@@ -89,15 +83,10 @@ func (r *scaleRun) compareKeys(merged *dash) {
 		inSingle = append(inSingle, timeKeys(single)...)
 	}
 
-	for _, q := range []float64{0.5, 0.99} {
-		ten, one := quantile(inMerged, q), quantile(inSingle, q)
-		ratio := ten.Seconds() / one.Seconds()
-
-		r.note("key to paint, p%.0f: %v for ten contexts, %v for one cluster of %d pods = %.2f x", 100*q, ten, one, large.f.Pods, ratio)
-		if ratio > fleetKeysSlower {
-			r.t.Errorf("keys take %.2f x as long at p%.0f, must reach %.1f x", ratio, 100*q, fleetKeysSlower)
-		}
-	}
+	baseline := fmt.Sprintf("one cluster of %d pods", large.f.Pods)
+	judge(r.t,
+		checkRatio(gate(1.5), "ten contexts: key to paint, p50", quantile(inMerged, 0.5), quantile(inSingle, 0.5), baseline),
+		checkRatio(fleetKeysP99Goal, "ten contexts: key to paint, p99", quantile(inMerged, 0.99), quantile(inSingle, 0.99), baseline))
 }
 
 func (r *scaleRun) measureClusterList(kubeconfig string) {

@@ -31,11 +31,11 @@ func TestScaleForecast(t *testing.T) {
 	*grown.Spec.Replicas += 10
 	*shrunk.Spec.Replicas--
 
-	r.compareForecast(grown, 1.3, "print", "capacity", "-A")
-	r.compareForecast(shrunk, 2, "print", "faults", "-n", namespace)
+	r.compareForecast("with scheduling", grown, schedulingGoal, "print", "capacity", "-A")
+	r.compareForecast("without scheduling", shrunk, gate(2.0), "print", "faults", "-n", namespace)
 }
 
-func (r *scaleRun) compareForecast(changed *appsv1.Deployment, most float64, baseline ...string) {
+func (r *scaleRun) compareForecast(what string, changed *appsv1.Deployment, most goal[float64], baseline ...string) {
 	manifest, err := json.Marshal(changed)
 	testactions.Must(r.t, err)
 
@@ -57,8 +57,5 @@ func (r *scaleRun) compareForecast(changed *appsv1.Deployment, most float64, bas
 		}
 	}
 
-	ratio := median(times[1]).Seconds() / median(times[0]).Seconds()
-	if r.note("forecast: %.2f x %s of %v", ratio, sec(median(times[0])), baseline); ratio > most {
-		r.t.Errorf("want at most %.1f x", most)
-	}
+	judge(r.t, checkRatio(most, "forecast "+what, median(times[1]), median(times[0]), strings.Join(baseline, " ")))
 }

@@ -19,7 +19,6 @@ import (
 const (
 	collectingMemory = 60e6 // more than the pod list
 	recordingMemory  = 300e6
-	recordingCPU     = 3 // times the pod list's
 )
 
 // TestScaleHistory measures the pod list under churn, then the same while it collects, and then a headless recorder.
@@ -41,12 +40,10 @@ func TestScaleHistory(t *testing.T) {
 	d.close()
 
 	recorderCPU, recorder := r.underChurn("recording", r.startRecorder())
-	added, ratio := collecting.RSS-list.RSS, recorderCPU/listCPU
-	r.note("collecting adds %s; recording takes %s at its peak, and %.2f x the pod list's CPU", mb(added), mb(recorder.Peak), ratio)
-
-	if added > collectingMemory || recorder.Peak > recordingMemory || ratio > recordingCPU {
-		t.Errorf("must reach %s, %s and %d x", mb(collectingMemory), mb(recordingMemory), recordingCPU)
-	}
+	judge(t,
+		gate[int64](collectingMemory).check("resident memory that collecting adds", collecting.RSS-list.RSS, mb),
+		gate[int64](recordingMemory).check("recording: resident memory at its peak", recorder.Peak, mb),
+		recordingCPUGoal.check("recording: CPU, against the pod list", recorderCPU/listCPU, factor))
 }
 
 // underChurn returns a process's share of a core during a minute of changes, and its memory at the end.
@@ -107,10 +104,7 @@ func TestScaleRecording(t *testing.T) {
 		}
 	}
 
-	ratio := median(took[1]).Seconds() / median(took[0]).Seconds()
-	if t.Logf("100,000 changes: %s; 1,000,000: %s = %.2f x", sec(median(took[0])), sec(median(took[1])), ratio); ratio > 2 {
-		t.Error("must reach 2 x")
-	}
+	judge(t, checkRatio(gate(2.0), "the last hour of 1,000,000 changes", median(took[1]), median(took[0]), "that of 100,000"))
 }
 
 // generateRecording changes one of 2,000 ConfigMaps twice a second, until now.

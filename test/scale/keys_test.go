@@ -6,13 +6,11 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"os"
 	"os/exec"
 	"regexp"
 	"strings"
 	"sync"
 	"testing"
-	"text/tabwriter"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -47,8 +45,8 @@ func TestScaleKeys(t *testing.T) {
 	floorPage, floorCount := r.request(clientv3.WithKeysOnly(), clientv3.WithLimit(200)), r.request(clientv3.WithCountOnly())
 	r.note("etcdctl: a page of 200 keys %s, the count %s; the same requests of a client that is connected: %s, %s", ms(page), ms(count), ms(floorPage), ms(floorCount))
 
-	r.add("etcdctl get --prefix --keys-only --limit 200", "", page, floorPage, page, false)
-	r.add("etcdctl get --prefix --count-only", "", count, floorCount, count, false)
+	r.add("etcdctl get --prefix --keys-only --limit 200", 0, page, floorPage, page)
+	r.add("etcdctl get --prefix --count-only", 0, count, floorCount, count)
 	r.tree(page, floorPage, count, floorCount)
 	r.search()
 	r.space()
@@ -56,8 +54,12 @@ func TestScaleKeys(t *testing.T) {
 	r.table()
 }
 
-func (r *keysRun) add(what, must string, etcdctl, floor, got time.Duration, ok bool) {
-	l := line{what: what, must: must, fathom: ms(got), ok: ok}
+// add reports a time. A target of 0 is none.
+func (r *keysRun) add(what string, target, etcdctl, floor, got time.Duration) {
+	l := line{what: what, fathom: ms(got)}
+	if target > 0 {
+		l = reported(target).check(what, got, ms)
+	}
 	if etcdctl > 0 {
 		l.kubectl = ms(etcdctl)
 	}
@@ -187,12 +189,12 @@ func (r *keysRun) tree(page, floorPage, count, floorCount time.Duration) {
 		starts = append(starts, r.d.wait(screenTime, "the root of the tree", root).Sub(r.d.term.Started))
 	}
 	v := median(views)
-	r.add(":keys, from Enter to the root on screen", "300 ms", count+page, floorCount+floorPage, v, v <= 300*time.Millisecond)
-	r.add("fathom -c keys, from its start to the root on screen", "", count+page, 0, median(starts), true)
+	r.add(":keys, from Enter to the root on screen", 300*time.Millisecond, count+page, floorCount+floorPage, v)
+	r.add("fathom -c keys, from its start to the root on screen", 0, count+page, 0, median(starts))
 	before := r.d.memory()
 	at := r.d.command("keys " + keysPrefix)
 	first := r.d.wait(screenTime, "the first page", func(s *pty.Screen) bool { return loaded(s) == 200 }).Sub(at)
-	r.add("the level of all keys, from Enter to its first page", "300 ms", count+page, floorCount+floorPage, first, first <= 300*time.Millisecond)
+	r.add("the level of all keys, from Enter to its first page", 300*time.Millisecond, count+page, floorCount+floorPage, first)
 	r.note("the root %v, from the start %v, the first page of the level %v", views, starts, first)
 
 	var pages, keys []time.Duration
@@ -224,24 +226,24 @@ func (r *keysRun) tree(page, floorPage, count, floorCount time.Duration) {
 		pages = append(pages, r.d.wait(screenTime, fmt.Sprintf("%d keys", n), func(s *pty.Screen) bool { return loaded(s) >= n }).Sub(at))
 	}
 	p := quantile(pages, 0.5)
-	r.add("a page of 200 more, p50", "50 ms", page, floorPage, p, p <= 50*time.Millisecond)
+	r.add("a page of 200 more, p50", 50*time.Millisecond, page, floorPage, p)
 	p = quantile(pages, 0.99)
-	r.add("a page of 200 more, p99 of 49", "50 ms", page, floorPage, p, p <= 50*time.Millisecond)
+	r.add("a page of 200 more, p99 of 49", 50*time.Millisecond, page, floorPage, p)
 	k := quantile(keys, 0.99)
-	r.add("key to paint while a page is read, p99", "50 ms", 0, 0, k, k <= 50*time.Millisecond)
+	r.add("key to paint while a page is read, p99", 50*time.Millisecond, 0, 0, k)
 	after := r.d.memory()
 	r.memory("memory with 10,000 keys read", after.RSS)
 	r.note("pages %v; keys %v; memory %s before, %s after", pages, keys, mb(before.RSS), mb(after.RSS))
 }
 
 func (r *keysRun) memory(what string, rss int64) {
-	r.lines = append(r.lines, line{what: what, must: mb(150e6), fathom: mb(rss), ok: rss <= 150e6, gate: true})
+	r.lines = append(r.lines, gate[int64](150e6).check(what, rss, mb))
 }
 
 func (r *keysRun) search() {
 	at := r.d.command("search " + keysPrefix + ` ~ 7777\d$`)
 	took := r.d.wait(5*time.Minute, "the end of the search", func(s *pty.Screen) bool { return s.Contains("keys found") && s.Contains(" keys in ") }).Sub(at)
-	r.add("search by regular expression over all keys", "", 0, 0, took, true)
+	r.add("search by regular expression over all keys", 0, 0, 0, took)
 	r.note("search: %s\n%s", sec(took), r.d.term.Text()[:600])
 }
 
@@ -275,11 +277,11 @@ func (r *keysRun) space() {
 	}
 	took := time.Since(at)
 	cpu1, _ := cpuOf(pid)
-	r.add("space: scan of all keys and values", "", 0, 0, took, true)
+	r.add("space: scan of all keys and values", 0, 0, 0, took)
 	r.memory("space: memory, the most", peak)
-	r.lines = append(r.lines, line{what: "space: processor time of the member", fathom: fmt.Sprintf("%s = %.0f%% of a core", sec(cpu1-cpu0), 100*(cpu1-cpu0).Seconds()/took.Seconds()), ok: true})
-	r.lines = append(r.lines, line{what: "space: a small read of another client, p50 / p99, before", fathom: ms(quantile(quiet, 0.5)) + " / " + ms(quantile(quiet, 0.99)), ok: true})
-	r.lines = append(r.lines, line{what: "space: a small read of another client, p50 / p99, meanwhile", fathom: ms(quantile(busy, 0.5)) + " / " + ms(quantile(busy, 0.99)), ok: true})
+	r.lines = append(r.lines, line{what: "space: processor time of the member", fathom: fmt.Sprintf("%s = %.0f%% of a core", sec(cpu1-cpu0), 100*(cpu1-cpu0).Seconds()/took.Seconds())})
+	r.lines = append(r.lines, line{what: "space: a small read of another client, p50 / p99, before", fathom: ms(quantile(quiet, 0.5)) + " / " + ms(quantile(quiet, 0.99))})
+	r.lines = append(r.lines, line{what: "space: a small read of another client, p50 / p99, meanwhile", fathom: ms(quantile(busy, 0.5)) + " / " + ms(quantile(busy, 0.99))})
 	r.note("space: %s, %s at most\n%s", sec(took), mb(peak), r.d.term.Text())
 }
 
@@ -299,23 +301,6 @@ func (r *keysRun) small(how time.Duration) (took []time.Duration) {
 // table prints what was measured and fails for memory. Times depend on the machine and are reported.
 func (r *keysRun) table() {
 	r.t.Helper()
-	var b strings.Builder
-	fmt.Fprintf(&b, "\n%d keys under one prefix, %d etcd member(s); %s\n", *scaleKeys, *scaleKeysMembers, machine())
-	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "\tMUST REACH\tCONNECTED CLIENT\tETCDCTL\tFATHOM\t")
-	for _, l := range r.lines {
-		mark := "pass"
-		switch {
-		case l.must == "":
-			mark = ""
-		case !l.ok && l.gate:
-			mark = "FAIL"
-			r.t.Errorf("%s: %s, must reach %s", l.what, l.fathom, l.must)
-		case !l.ok:
-			mark = "missed"
-		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", l.what, dash0(l.must), dash0(l.floor), dash0(l.kubectl), dash0(l.fathom), mark)
-	}
-	_ = w.Flush()
-	fmt.Fprintln(os.Stdout, b.String())
+	fmt.Printf("\n%d keys under one prefix, %d etcd member(s); %s\n", *scaleKeys, *scaleKeysMembers, machine())
+	judgeBeside(r.t, "CONNECTED CLIENT", "ETCDCTL", r.lines)
 }

@@ -20,9 +20,6 @@ var (
 	scaleSpaces = flag.Int("scale.spaces", 1200, "namespaces for TestScaleKinds")
 )
 
-// longestPause is how long the screen may stand still.
-const longestPause = 100 * time.Millisecond
-
 // TestScaleKinds types while each view loads that has to look at all kinds or at all namespaces.
 func TestScaleKinds(t *testing.T) {
 	r := &scaleRun{t: t, f: figures{Nodes: *scaleNodes, Pods: *scalePods}}
@@ -34,15 +31,15 @@ func TestScaleKinds(t *testing.T) {
 	defer func() { r.d.close() }()
 	e := openEcho(t)
 	defer e.close()
+	var lines []line
 	for _, view := range []string{"crds", "namespaces", "events -A", "faults -A", "gc -A", "apps -A", "find load-1", "xray no/" + r.node(), "who-can get pods", "overview"} {
 		r.d.command(view)
 		e.took = nil
 		typed := r.d.typing(200, e)
 		r.note("%-20s each key: p50 %v, p99 %v, at most %v; one that is only written back: at most %v", view, quantile(typed, 0.5), quantile(typed, 0.99), slices.Max(typed), slices.Max(e.took))
-		if slow := slices.Max(typed); slow > longestPause+slices.Max(e.took) {
-			t.Errorf(":%s stands still for %v", view, slow)
-		}
+		lines = append(lines, pauseGoal.check(":"+view+": slowest key, less the slowest echo", slices.Max(typed)-slices.Max(e.took), ms))
 	}
+	judge(t, lines...)
 }
 
 func (r *scaleRun) node() string {

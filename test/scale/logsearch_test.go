@@ -115,8 +115,7 @@ func TestScaleLogSearch(t *testing.T) {
 	took := see(fmt.Sprintf("searched %d containers", searchedContainers)).Sub(began)
 	see(fmt.Sprintf(" %d matches", planted))
 
-	ratio, peak := took.Seconds()/reference.Seconds(), d.memory().Peak
-	if t.Logf("%s, %.2f x kubectl's %s, %s", sec(took), ratio, sec(reference), mb(peak)); ratio > logSearchRatio || peak > logSearchMemory {
-		t.Errorf("want at most %.1f x, within %s", logSearchRatio, mb(logSearchMemory))
-	}
+	judge(t,
+		checkRatio(gate(logSearchRatio), "searching the logs", took, reference, "kubectl"),
+		gate[int64](logSearchMemory).check("resident memory at its peak", d.memory().Peak, mb))
 }

@@ -22,11 +22,7 @@ func TestScaleMemory(t *testing.T) {
 	r.panes()
 	r.long()
 
-	for _, l := range r.growthLines() {
-		if r.note("%s: %s", l.what, l.fathom); !l.ok {
-			t.Errorf("%s: %s, must be %s", l.what, l.fathom, l.must)
-		}
-	}
+	judge(t, r.growthLines()...)
 }
 
 func (r *scaleRun) growthLines() []line {
@@ -37,14 +33,15 @@ func (r *scaleRun) growthLines() []line {
 	return []line{
 		kept("memory after ten kinds and back", r.f.Calm, r.f.Back),
 		kept(fmt.Sprintf("memory after %v of churn", *scaleHour), r.f.Calm, r.f.Churned),
-		{what: "memory at its end", fathom: mb(r.f.Churning.RSS), ok: true},
+		{what: "memory at its end", fathom: mb(r.f.Churning.RSS)},
 	}
 }
 
 // kept requires the resident memory to be within a tenth of what it was at first, in the same process.
 func kept(what string, first, now memory) line {
 	change := float64(now.RSS)/float64(first.RSS) - 1
-	result := fmt.Sprintf("%s, %+.1f%% (%s more allocated)", mb(now.RSS), 100*change, mb(now.Anon-first.Anon))
 
-	return line{what: what, must: "within 10%", fathom: result, ok: change <= 0.1, gate: true}
+	l := gate(0.1).check(what, change, func(v float64) string { return fmt.Sprintf("%+.1f%%", 100*v) })
+	l.fathom = fmt.Sprintf("%s, %s (%s more allocated)", mb(now.RSS), l.fathom, mb(now.Anon-first.Anon))
+	return l
 }

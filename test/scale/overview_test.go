@@ -37,7 +37,7 @@ func (r *scaleRun) overview() {
 func (r *scaleRun) overviewLines() []line {
 	o, must := r.f.Overview, r.targets()
 	return []line{
-		{what: "the overview: resident memory", must: mb(must.overview), fathom: mb(o.Memory.RSS), ok: o.Memory.RSS <= must.overview, gate: true},
-		{what: "the same, idle: CPU", must: pct(must.overviewCPU), fathom: pct(o.Idle.CPU), ok: o.Idle.CPU <= must.overviewCPU, gate: true},
+		must.overview.check("the overview: resident memory", o.Memory.RSS, mb),
+		must.overviewCPU.check("the overview, idle: CPU", o.Idle.CPU, pct),
 	}
 }

@@ -10,12 +10,11 @@ import (
 const (
 	pairTurns     = 5
 	pairTolerance = 1.1 // load time and memory, against the other build
-	answersSlower = 1.5 // the key latency at p99 with :apps and :faults open, against the pod list
 )
 
 // compareLoads opens all pods with each of two builds, which take turns at going first.
 func (r *scaleRun) compareLoads(files [2]string) {
-	var times [2][]time.Duration
+	var took [2][]time.Duration
 	var memory [2][]int64
 
 	for turn := range 2 * pairTurns {
@@ -23,20 +22,18 @@ func (r *scaleRun) compareLoads(files [2]string) {
 		r.even()
 
 		d := openBuild(r.t, files[i], r.c.Kubeconfig(), "-c", "pods -A")
-		times[i] = append(times[i], d.wait(completeTimeout, "all rows", complete("pods", r.f.Pods)).Sub(d.term.Started))
+		took[i] = append(took[i], d.wait(completeTimeout, "all rows", complete("pods", r.f.Pods)).Sub(d.term.Started))
 		<-time.After(settle)
 		memory[i] = append(memory[i], d.memory().RSS)
 		d.close()
 	}
 
-	timeRatio := float64(median(times[0])) / float64(median(times[1]))
-	memoryRatio := float64(median(memory[0])) / float64(median(memory[1]))
-	r.note("load: %v against %v = %.2f x", times[0], times[1], timeRatio)
-	r.note("memory: %s against %s = %.2f x", mb(median(memory[0])), mb(median(memory[1])), memoryRatio)
+	r.note("load: %v against %v", took[0], took[1])
+	r.note("memory: %s against %s", mb(median(memory[0])), mb(median(memory[1])))
 
-	if timeRatio > pairTolerance || memoryRatio > pairTolerance {
-		r.t.Errorf("load time %.2f x and memory %.2f x, want at most %.1f x", timeRatio, memoryRatio, pairTolerance)
-	}
+	judge(r.t,
+		checkRatio(gate(pairTolerance), "complete and sorted", median(took[0]), median(took[1]), "the other build"),
+		gate(pairTolerance).check("resident memory, against the other build", float64(median(memory[0]))/float64(median(memory[1])), factor))
 }
 
 // TestScaleKeyLatency measures keys under churn in the pod list and with :apps and :faults open, in turns.
@@ -58,12 +55,7 @@ func TestScaleKeyLatency(t *testing.T) {
 		r.d.close()
 	}
 
-	ratio := float64(median(inAnswers)) / float64(median(inPods))
-	r.note("p99 with :apps and :faults: %v against %v = %.2f x", median(inAnswers), median(inPods), ratio)
-
-	if ratio > answersSlower {
-		t.Errorf("keys take %.2f x as long, want at most %.1f x", ratio, answersSlower)
-	}
+	judge(t, checkRatio(answersSlowerGoal, ":apps and :faults open: key to paint, p99", median(inAnswers), median(inPods), "pod list"))
 }
 
 // measureKeys returns the 99th percentile of 400 keys.

@@ -68,9 +68,9 @@ func TestScalePath(t *testing.T) {
 	took := timed(network.Path(from, target, "", nil))
 	r.note("path: an answer in %v, %s at the peak; all paths from it in %v, all to it in %v, reach in %v", took, mb(peak),
 		timed(network.Ways(from, "", "")), timed(network.Ways(network.All, to, "")), timed(network.Reach(from, "")))
-	if took > pathTime || peak > pathMemory && !r.big() {
-		t.Errorf("it must reach %v and %s", pathTime, mb(pathMemory))
-	}
+	judge(t,
+		gate(pathTime).check(":path, an answer", took, ms),
+		gateUnlessBig[int64](r, pathMemory).check(":path, resident memory at its peak", peak, mb))
 }
 
 // network creates the objects, and returns a client and a target.

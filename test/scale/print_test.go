@@ -3,7 +3,6 @@
 package scale
 
 import (
-	"fmt"
 	"os/exec"
 	"strings"
 	"syscall"
@@ -34,11 +33,7 @@ func TestScalePrint(t *testing.T) {
 	}
 	r.prints()
 	r.overview()
-	for _, l := range append(r.printLines(), r.overviewLines()...) {
-		if r.note("%s: %s", l.what, l.fathom); !l.ok {
-			t.Errorf("%s: %s, must reach %s", l.what, l.fathom, l.must)
-		}
-	}
+	judge(t, append(r.printLines(gate[int64](auditMemory)), r.overviewLines()...)...)
 }
 
 // prints prints the pods and the analyses in turns, so that all meet the same machine.
@@ -68,22 +63,17 @@ func (r *scaleRun) prints() {
 	}
 }
 
-func (r *scaleRun) printLines() []line {
+func (r *scaleRun) printLines(auditPeak goal[int64]) []line {
 	pods := median(r.f.Print["pods"])
-	lines := []line{{what: "print pods -A", fathom: sec(pods), ok: true}}
+	lines := []line{{what: "print pods -A", fathom: sec(pods)}}
 	for _, view := range analyses {
-		took := median(r.f.Print[view])
-		ratio := took.Seconds() / pods.Seconds()
 		limit := printRatio
 		if view == "faults" {
 			limit = faultsRatio
 		}
-		lines = append(lines, line{what: "print " + view + " -A", must: fmt.Sprintf("%g x print pods", limit),
-			fathom: fmt.Sprintf("%s = %.2f x", sec(took), ratio), ok: ratio <= limit, gate: true})
+		lines = append(lines, checkRatio(gate(limit), "print "+view+" -A", median(r.f.Print[view]), pods, "print pods"))
 	}
-	took := median(r.f.Print["audit"])
-	ratio := took.Seconds() / pods.Seconds()
 	return append(lines,
-		line{what: "audit -o html", must: fmt.Sprintf("%.0f x print pods", auditRatio), fathom: fmt.Sprintf("%s = %.2f x", sec(took), ratio), ok: ratio <= auditRatio, gate: true},
-		line{what: "the same: resident memory at its peak", must: mb(auditMemory), fathom: mb(r.f.AuditPeak), ok: r.f.AuditPeak <= auditMemory, gate: !r.big()})
+		checkRatio(gate(auditRatio), "audit -o html", median(r.f.Print["audit"]), pods, "print pods"),
+		auditPeak.check("audit -o html: resident memory at its peak", r.f.AuditPeak, mb))
 }

@@ -118,11 +118,7 @@ func TestScaleOverview(t *testing.T) {
 	r := &scaleRun{t: t, c: testcluster.At(t, *scaleDir)}
 	r.f.Pods = r.count()
 	r.overview()
-	for _, l := range r.overviewLines() {
-		if !l.ok {
-			t.Errorf("%s: %s, must reach %s", l.what, l.fathom, l.must)
-		}
-	}
+	judge(t, r.overviewLines()...)
 }
 
 type scaleRun struct {

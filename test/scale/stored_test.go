@@ -4,7 +4,6 @@ package scale
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -21,7 +20,6 @@ const (
 	etcdMemory = 130e6
 	etcdSlower = 2.0 // another client's small reads at p99, against those while the API server serves the same list
 	fileMemory = 150e6
-	fileFirst  = time.Second
 	fileRatio  = 0.5 // against the API server
 )
 
@@ -47,11 +45,7 @@ func TestScaleSources(t *testing.T) {
 		return
 	}
 	r.sources()
-	for _, l := range r.sourceLines() {
-		if r.note("%s: %s", l.what, l.fathom); !l.ok && l.gate {
-			t.Errorf("%s: %s, must reach %s", l.what, l.fathom, l.must)
-		}
-	}
+	judge(t, r.sourceLines()...)
 }
 
 // sources opens all pods from the API server, from etcd and from a snapshot, in turns.
@@ -131,23 +125,16 @@ func (r *scaleRun) smallReads(while func()) (took []time.Duration) {
 }
 
 func (r *scaleRun) sourceLines() []line {
-	s, gate := &r.f.Sources, !r.big()
-	api, idle := median(s.API.Complete), quantile(s.IdleReads, 0.99)
-	against := func(what string, took, base time.Duration, name string, most float64, gate bool) line {
-		ratio := took.Seconds() / base.Seconds()
-		return line{what: what, must: fmt.Sprintf("%.1f x %s", most, name), fathom: fmt.Sprintf("%v = %.2f x", took.Round(10*time.Microsecond), ratio), ok: ratio <= most, gate: gate}
-	}
-	resident := func(what string, l loading, most int64) line {
-		return line{what: what, must: mb(most), fathom: mb(median(l.Memory)), ok: median(l.Memory) <= most, gate: gate}
-	}
+	s := &r.f.Sources
+	api, idleReads, apiReads := median(s.API.Complete), quantile(s.IdleReads, 0.99), quantile(s.API.Reads, 0.99)
 	return []line{
-		{what: "from the API server: complete", fathom: sec(api), ok: true},
-		against("from etcd: complete", median(s.Etcd.Complete), api, "API server", 1, gate),
-		resident("the same: resident memory", s.Etcd, etcdMemory),
-		against("the same: another client's small reads, p99", quantile(s.Etcd.Reads, 0.99), quantile(s.API.Reads, 0.99), "API server", etcdSlower, gate),
-		{what: "those reads on an idle etcd, and while the API server lists", fathom: ms(idle) + ", " + ms(quantile(s.API.Reads, 0.99)), ok: true},
-		timed("from a snapshot of "+mb(s.FileSize)+": first rows", fileFirst, median(s.File.First)),
-		against("the same: complete", median(s.File.Complete), api, "API server", fileRatio, false),
-		resident("the same: resident memory", s.File, fileMemory),
+		{what: "from the API server: complete", fathom: sec(api)},
+		checkRatio(gateUnlessBig(r, 1.0), "from etcd: complete", median(s.Etcd.Complete), api, "API server"),
+		gateUnlessBig[int64](r, etcdMemory).check("from etcd: resident memory", median(s.Etcd.Memory), mb),
+		checkRatio(gateUnlessBig(r, etcdSlower), "from etcd: another client's small reads, p99", quantile(s.Etcd.Reads, 0.99), apiReads, "API server"),
+		{what: "those reads on an idle etcd, and while the API server lists", fathom: ms(idleReads) + ", " + ms(apiReads)},
+		r.targets().fileFirst.check("from a snapshot of "+mb(s.FileSize)+": first rows", median(s.File.First), ms),
+		checkRatio(reported(fileRatio), "from a snapshot: complete", median(s.File.Complete), api, "API server"),
+		gateUnlessBig[int64](r, fileMemory).check("from a snapshot: resident memory", median(s.File.Memory), mb),
 	}
 }

@@ -30,17 +30,11 @@ func TestScaleTravel(t *testing.T) {
 	}
 
 	list := median(lists)
-	report := func(what string, steps []time.Duration) float64 {
-		ratio := median(steps).Seconds() / list.Seconds()
-		r.note("a step in time %s: %s = %.2f x the list", what, ms(median(steps)), ratio)
-		return ratio
-	}
-
-	r.note("listing %d pods from the API server: %s", r.f.Pods, ms(list))
-	report("through the API server", apiSteps) // it includes such a list, so it has no limit
-	if ratio := report("from etcd", etcdSteps); ratio > 1 {
-		t.Errorf("a step in time takes %.2f x as long as the list, must reach 1.0 x", ratio)
-	}
+	judge(t,
+		line{what: "listing the pods from the API server", fathom: ms(list)},
+		// It includes such a list, so it has no target.
+		line{what: "a step in time through the API server", fathom: ms(median(apiSteps)) + " = " + factor(median(apiSteps).Seconds()/list.Seconds())},
+		checkRatio(gate(1.0), "a step in time from etcd", median(etcdSteps), list, "the list"))
 }
 
 func (r *scaleRun) timeList() time.Duration {
