@@ -6,15 +6,14 @@ import (
 	"encoding/base64"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 	"text/tabwriter"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/kubectl/pkg/describe"
 
 	"fathom/cluster"
 	"fathom/internal/coverage"
@@ -29,15 +28,18 @@ import (
 	"fathom/views/document"
 )
 
-func DescribeView() views.View {
+// Describer is Object of package cluster/describe, which is too heavy for the many packages that import this one.
+type Describer func(ctx context.Context, answers http.RoundTripper, resource schema.GroupVersionResource, kind, namespace, name string) (text string, ok bool, err error)
+
+func DescribeView(describe Describer) views.View {
 	return views.View{Name: "describe", Object: true, OfObject: views.ShowObject("describe"),
-		Keys: []views.Key{editKey()}, Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Needs: views.Objects, Open: newDescribe}
+		Keys: []views.Key{editKey()}, Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Needs: views.Objects, Open: describe.open}
 }
 
-func newDescribe(env *views.Env, r pane.Ref) (pane.Pane, error) {
+func (describe Describer) open(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	return document.New(env, r, describeLine, func(ctx context.Context, _ string) (document.Page, error) {
 		ctx, ledger := coverage.Track(ctx)
-		text, err := fetchDescription(ctx, env, r.Object)
+		text, err := fetchDescription(ctx, describe, env, r.Object)
 		if err != nil {
 			return document.Page{}, err
 		}
@@ -60,7 +62,7 @@ func describeLine(s string) []draw.Span {
 
 // fetchDescription returns the output of kubectl describe. Its code only receives masked objects. Secrets are described by fathom,
 // because kubectl prints the tokens of service accounts.
-func fetchDescription(ctx context.Context, e *views.Env, o pane.Object) (string, error) {
+func fetchDescription(ctx context.Context, describe Describer, e *views.Env, o pane.Object) (string, error) {
 	if o.GVR.GroupResource() == (schema.GroupResource{Resource: "secrets"}) {
 		u, err := FetchObject(ctx, e.Hub, o)
 		if err != nil {
@@ -68,22 +70,12 @@ func fetchDescription(ctx context.Context, e *views.Env, o pane.Object) (string,
 		}
 		return describeSecret(u.Object, e.Dump() != nil), nil
 	}
-	gvk := o.GVR.GroupVersion().WithKind(o.Kind)
 	var masker mask.Masker // events and statuses may repeat the object's passwords
 	transport := &describeTransport{ctx: mask.Learning(ctx, &masker), reader: e.Hub, saved: e.Hub.Saved()}
-	cfg := cluster.MaskedConfig(ctx, transport)
-	d, ok := describe.DescriberFor(gvk.GroupKind(), cfg)
-	if !ok {
-		scope := meta.RESTScopeRoot
-		if o.Namespace != "" {
-			scope = meta.RESTScopeNamespace
-		}
-		d, ok = describe.GenericDescriberFor(&meta.RESTMapping{Resource: o.GVR, GroupVersionKind: gvk, Scope: scope}, cfg)
-	}
+	s, ok, err := describe(ctx, transport, o.GVR, o.Kind, o.Namespace, o.Name)
 	if !ok {
 		return "", fmt.Errorf("describe is not supported for kind %s; press y to view the YAML", o.Kind)
 	}
-	s, err := d.Describe(o.Namespace, o.Name, describe.DescriberSettings{ShowEvents: true, ChunkSize: 500})
 	if err != nil {
 		return "", fmt.Errorf("describing %s %s: %s", o.Kind, document.NameOf(o), cluster.Explain(cmp.Or(transport.firstErr, err)))
 	}

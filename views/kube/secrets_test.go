@@ -11,6 +11,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/cluster/describe"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/keymap"
@@ -23,7 +24,7 @@ func do(p pane.Pane, in keymap.Intent) tea.Msg { return testviews.CarryOut(press
 
 // press performs an intent as its key does.
 func press(p pane.Pane, in keymap.Intent) tea.Cmd {
-	return views.NewCatalog(testenv.Picture(false), []views.View{YAMLView(), DescribeView()}, "").Do(p, in)
+	return views.NewCatalog(testenv.Picture(false), []views.View{YAMLView(), DescribeView(describe.Object)}, "").Do(p, in)
 }
 
 const (
@@ -66,7 +67,7 @@ func TestSecretsOfTheAPIServer(t *testing.T) {
 		id := pane.Object{GVR: schema.GroupVersionResource{Version: "v1", Resource: c.resource}, Kind: c.kind, Namespace: "shop", Name: "x"}
 		for _, readOnly := range []bool{true, false} {
 			env := testenv.OfObjects(t, readOnly, map[string]string{path: asJSON(o)})
-			for view, open := range map[string]func(*views.Env, pane.Ref) (pane.Pane, error){"y": newYAML, "d": newDescribe} {
+			for view, open := range map[string]func(*views.Env, pane.Ref) (pane.Pane, error){"y": newYAML, "d": DescribeView(describe.Object).Open} {
 				p := testenv.OpenDocument(t, env, open, id)
 				do(p, "text.wrap")
 				out := testviews.Frame(p, 400, 100)
@@ -150,7 +151,7 @@ func TestYAMLReveals(t *testing.T) {
 func TestSecretIsDescribed(t *testing.T) {
 	env := testenv.OfObjects(t, true, map[string]string{"/api/v1/namespaces/shop/secrets/x": `{"apiVersion":"v1","kind":"Secret","type":"kubernetes.io/tls","immutable":true,
 		"metadata":{"name":"x","namespace":"shop","labels":{"a":"b","c":"d"},"annotations":{"e":"f"}},"data":{"tls.crt":"eHh4","tls.key":"eA=="}}`})
-	p := testenv.OpenDocument(t, env, newDescribe, pane.Object{GVR: schema.GroupVersionResource{Version: "v1", Resource: "secrets"}, Kind: "Secret", Namespace: "shop", Name: "x"})
+	p := testenv.OpenDocument(t, env, DescribeView(describe.Object).Open, pane.Object{GVR: schema.GroupVersionResource{Version: "v1", Resource: "secrets"}, Kind: "Secret", Namespace: "shop", Name: "x"})
 	printed, _, _ := p.(views.Printer).Print(false)
 	const want = `Name:         x
 Namespace:    shop

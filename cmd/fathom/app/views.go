@@ -5,6 +5,7 @@ package app
 import (
 	"slices"
 
+	"fathom/cluster/describe"
 	"fathom/keymap"
 	"fathom/ui"
 	"fathom/views"
@@ -50,7 +51,7 @@ func Views() []views.View {
 			placement.View(), diagnose.FindView().Merging(), diagnose.XrayView(), states.DiffView(), states.DeletedView(),
 			timeline.View().Merging(), states.CoverageView(), kube.ContextsView(), fleet.View(), exec.ForwardsView(),
 			logs.View("logs"), logs.View("logs-previous"), exec.ShellView("shell"), exec.ShellView("attach"),
-			kube.YAMLView(), kube.DescribeView(), preview.View(), kube.ContainersView(), kube.RevisionsView(), kube.RevisionView(),
+			kube.YAMLView(), kube.DescribeView(describe.Object), preview.View(), kube.ContainersView(), kube.RevisionsView(), kube.RevisionView(),
 			helm.View().Merging(), helm.ReleaseView(), helm.ReleaseDiffView(), helm.ValuesView(),
 			rbac.CanIView(), rbac.WhoCanView(), rbac.RulesView(), diagnose.UsedByView(), kube.ExplainView(), kube.WhereView(),
 		},
