@@ -15,7 +15,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/cli-runtime/pkg/resource"
 	"k8s.io/client-go/rest"
 
 	"fathom/internal/mask"
@@ -126,6 +125,9 @@ func appendObjects(all []Manifest, path, name string, text []byte) ([]Manifest, 
 	return all, nil
 }
 
+// extensions are those of the files that kubectl reads in a directory.
+var extensions = []string{".json", ".yaml", ".yml"}
+
 // filesAt returns the files that a path stands for, in the order of their names.
 func filesAt(path string) (files []string, err error) {
 	paths := []string{path}
@@ -147,7 +149,7 @@ func filesAt(path string) (files []string, err error) {
 			return nil, err
 		}
 		for _, e := range entries {
-			if slices.Contains(resource.FileExtensions, filepath.Ext(e.Name())) && !e.IsDir() {
+			if slices.Contains(extensions, filepath.Ext(e.Name())) && !e.IsDir() {
 				files = append(files, filepath.Join(p, e.Name()))
 			}
 		}
