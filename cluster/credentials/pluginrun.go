@@ -21,7 +21,6 @@ import (
 	clientauth "k8s.io/client-go/plugin/pkg/client/auth/exec"
 	"k8s.io/client-go/rest"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
-	"k8s.io/kubectl/pkg/kuberc"
 
 	"fathom/internal/mask"
 	"fathom/internal/safe"
@@ -283,7 +282,7 @@ func (b *pluginAnswer) Write(p []byte) (int, error) {
 // allowedPlugin returns an error if kubectl's preferences (kuberc) do not allow a credential plugin. client-go checks
 // that for the plugins that it runs itself.
 func allowedPlugin(command string) error {
-	prefs, err := kuberc.DefaultGetPreferences("", io.Discard)
+	prefs, err := readKuberc()
 	if err != nil || prefs == nil {
 		return err
 	}
