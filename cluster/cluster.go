@@ -10,8 +10,6 @@ import (
 	"io"
 	"os"
 
-	"k8s.io/cli-runtime/pkg/genericclioptions"
-
 	"fathom/cluster/credentials"
 	"fathom/cluster/guard"
 )
@@ -26,7 +24,7 @@ type AnswerError = guard.AnswerError
 // Options say what to connect to.
 type Options struct {
 	// Flags are kubectl's flags. It is nil if none was given.
-	Flags *genericclioptions.ConfigFlags
+	Flags *Flags
 	// ReadOnly makes the guard refuse every request that can change the cluster. It cannot be turned off later.
 	ReadOnly bool
 	Etcd     EtcdOptions

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"k8s.io/cli-runtime/pkg/genericclioptions"
-
 	"fathom/internal/mask"
 )
 
@@ -25,7 +23,7 @@ func (o Options) Contexts() ([]ContextInfo, error) {
 	}
 
 	flags := copyFlags(o.Flags)
-	raw, err := flags.ToRawKubeConfigLoader().RawConfig()
+	raw, err := flags.Loader().RawConfig()
 	if err != nil {
 		return nil, &kubeProblem{why: "cannot read the kubeconfig: " + mask.OneLine(err.Error()), fix: fixKube}
 	}
@@ -61,7 +59,7 @@ func (o Options) WithContext(name string) Options {
 	}
 	f := o.Flags
 	f.ClusterName, f.AuthInfoName, f.APIServer, f.Namespace, f.ProxyURL = nil, nil, nil, nil, nil
-	f.TLSServerName, f.Insecure, f.CertFile, f.KeyFile, f.CAFile, f.BearerToken, f.Username = nil, nil, nil, nil, nil, nil, nil
+	f.TLSServerName, f.Insecure, f.CertFile, f.KeyFile, f.CAFile, f.BearerToken = nil, nil, nil, nil, nil, nil
 	return o
 }
 
@@ -78,19 +76,4 @@ func (o Options) Pinned() Options {
 		o.Flags.Context = &list[i].Name
 	}
 	return o
-}
-
-// copyFlags copies the values, but not the caches and locks.
-func copyFlags(f *genericclioptions.ConfigFlags) *genericclioptions.ConfigFlags {
-	n := genericclioptions.NewConfigFlags(false)
-	if f == nil {
-		return n
-	}
-	n.KubeConfig, n.ClusterName, n.AuthInfoName, n.Context, n.Namespace = f.KubeConfig, f.ClusterName, f.AuthInfoName, f.Context, f.Namespace
-	n.APIServer, n.TLSServerName, n.Insecure, n.CertFile, n.KeyFile, n.CAFile = f.APIServer, f.TLSServerName, f.Insecure, f.CertFile, f.KeyFile, f.CAFile
-	n.BearerToken, n.Impersonate, n.ImpersonateUID, n.ImpersonateGroup = f.BearerToken, f.Impersonate, f.ImpersonateUID, f.ImpersonateGroup
-	n.ImpersonateUserExtra, n.Username, n.Timeout = f.ImpersonateUserExtra, f.Username, f.Timeout
-	n.DisableCompression, n.ProxyURL, n.CacheDir = f.DisableCompression, f.ProxyURL, f.CacheDir
-	// Do not copy the password: if it is set, clientcmd prompts on the terminal.
-	return n
 }

@@ -13,7 +13,6 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/util/validation"
-	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
@@ -27,6 +26,9 @@ import (
 )
 
 const fixKube = "set KUBECONFIG or pass --kubeconfig"
+
+// errEmptyKubeconfig replaces client-go's error, which recommends the obsolete KUBERNETES_MASTER.
+var errEmptyKubeconfig = clientcmd.NewEmptyConfigError("the kubeconfig is empty: " + fixKube)
 
 // kubeProblem says why there is no API server.
 type kubeProblem struct {
@@ -86,7 +88,7 @@ func loadKube(o Options) (*kubeSource, error) {
 		return src, nil
 	}
 	p, ok := errors.AsType[*kubeProblem](err)
-	if !ok && !clientcmd.IsEmptyConfig(err) && !errors.Is(err, genericclioptions.ErrEmptyConfig) {
+	if !ok && !clientcmd.IsEmptyConfig(err) {
 		p = &kubeProblem{why: "invalid kubeconfig: " + mask.OneLine(err.Error()), fix: fixKube}
 	}
 	if p != nil {
@@ -117,8 +119,8 @@ func loadKube(o Options) (*kubeSource, error) {
 	return nil, out
 }
 
-func fromLoader(flags *genericclioptions.ConfigFlags) (*kubeSource, error) {
-	loader := flags.ToRawKubeConfigLoader()
+func fromLoader(flags *Flags) (*kubeSource, error) {
+	loader := flags.Loader()
 	raw, err := loader.RawConfig()
 	if err != nil {
 		return nil, &kubeProblem{why: "cannot read the kubeconfig: " + mask.OneLine(err.Error()), fix: "fix the file, or pass another with --kubeconfig"}
@@ -128,11 +130,14 @@ func fromLoader(flags *genericclioptions.ConfigFlags) (*kubeSource, error) {
 		return nil, p
 	}
 	cfg, err := loader.ClientConfig()
+	if clientcmd.IsEmptyConfig(err) {
+		return nil, errEmptyKubeconfig
+	}
 	if err != nil {
 		return nil, err
 	}
 	if len(raw.Contexts) == 0 && len(raw.Clusters) == 0 && str(flags.APIServer) == "" && !inCluster(cfg) {
-		return nil, genericclioptions.ErrEmptyConfig // kubectl's default of localhost:8080 is of no use
+		return nil, errEmptyKubeconfig // kubectl's default of localhost:8080 is of no use
 	}
 	id := identity(raw, name, cfg, flags)
 	id.Override = describeOverrides(&raw, name, flags)
@@ -173,7 +178,7 @@ func inCluster(cfg *rest.Config) bool {
 }
 
 // checkContext finds problems for which clientcmd has less helpful errors.
-func checkContext(raw clientcmdapi.Config, name string, flags *genericclioptions.ConfigFlags) *kubeProblem {
+func checkContext(raw clientcmdapi.Config, name string, flags *Flags) *kubeProblem {
 	if len(raw.Contexts) == 0 && name == "" {
 		return nil
 	}
@@ -208,14 +213,14 @@ func contextNames(raw clientcmdapi.Config) string {
 }
 
 // originOf returns the file that defines a context.
-func originOf(raw clientcmdapi.Config, name string, flags *genericclioptions.ConfigFlags) string {
+func originOf(raw clientcmdapi.Config, name string, flags *Flags) string {
 	if c := raw.Contexts[name]; c != nil && c.LocationOfOrigin != "" {
 		return c.LocationOfOrigin
 	}
 	return describe(flags, os.Getenv(clientcmd.RecommendedConfigPathEnvVar))
 }
 
-func describe(flags *genericclioptions.ConfigFlags, env string) string {
+func describe(flags *Flags, env string) string {
 	switch {
 	case str(flags.KubeConfig) != "":
 		return *flags.KubeConfig
@@ -226,7 +231,7 @@ func describe(flags *genericclioptions.ConfigFlags, env string) string {
 	}
 }
 
-func identity(raw clientcmdapi.Config, name string, cfg *rest.Config, flags *genericclioptions.ConfigFlags) Identity {
+func identity(raw clientcmdapi.Config, name string, cfg *rest.Config, flags *Flags) Identity {
 	id := Identity{Context: name, Server: bare(cfg.Host), Source: originOf(raw, name, flags)}
 	if c := raw.Contexts[name]; c != nil {
 		id.Cluster, id.User = c.Cluster, c.AuthInfo

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"k8s.io/cli-runtime/pkg/genericclioptions"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 )
 
@@ -223,7 +222,7 @@ func TestAdminConf(t *testing.T) {
 	if err := os.WriteFile(file, b, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	o.Flags = genericclioptions.NewConfigFlags(false)
+	o.Flags = &Flags{}
 	if c := open(t, o); c.Kube() == nil || c.Identity().Source != file {
 		t.Errorf("%+v, %+v", c.Identity(), c.Missing())
 	}

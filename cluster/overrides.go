@@ -10,14 +10,13 @@ import (
 	"slices"
 	"strings"
 
-	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 )
 
 // describeOverrides returns a warning if a context's cluster or user hides a different one in a later file of
 // KUBECONFIG, and otherwise "". kubeadm gives these the same names in every cluster, and the first file wins.
-func describeOverrides(merged *clientcmdapi.Config, name string, flags *genericclioptions.ConfigFlags) string {
+func describeOverrides(merged *clientcmdapi.Config, name string, flags *Flags) string {
 	context := merged.Contexts[name]
 	if context == nil || given(flags.KubeConfig) {
 		return ""

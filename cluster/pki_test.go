@@ -17,7 +17,6 @@ import (
 	"testing"
 	"time"
 
-	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 )
@@ -125,7 +124,7 @@ func write(t *testing.T, name string, b []byte) string {
 // options returns options with a kubeconfig, on a host without etcd.
 func options(t *testing.T, cfg *clientcmdapi.Config) Options {
 	t.Helper()
-	o := Options{Flags: genericclioptions.NewConfigFlags(false), Etcd: EtcdOptions{HostRoot: t.TempDir(), Env: func(string) string { return "" }}}
+	o := Options{Flags: &Flags{}, Etcd: EtcdOptions{HostRoot: t.TempDir(), Env: func(string) string { return "" }}}
 	if cfg != nil {
 		b, err := clientcmd.Write(*cfg)
 		if err != nil {

@@ -11,8 +11,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"k8s.io/cli-runtime/pkg/genericclioptions"
-
 	"fathom/internal/testutil/testapi"
 	"fathom/internal/testutil/testclock"
 	"fathom/internal/testutil/testetcd"
@@ -26,7 +24,7 @@ func openAs(t *testing.T, name, server string, memory *Memory, etcd ...string) *
 		dir = filepath.Dir(memory.path)
 	}
 	file := testapi.Kubeconfig(t, dir, name, server, `{"token":"t"}`)
-	o := Options{ReadOnly: true, Flags: genericclioptions.NewConfigFlags(false), Memory: memory, Dial: testclock.Dial}
+	o := Options{ReadOnly: true, Flags: &Flags{}, Memory: memory, Dial: testclock.Dial}
 	o.Flags.KubeConfig = &file
 	o.Etcd = EtcdOptions{Env: func(string) string { return "" }, HostRoot: t.TempDir(), Endpoints: etcd, Disabled: len(etcd) == 0}
 	c, err := Open(o)

@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/cli-runtime/pkg/genericclioptions"
 
 	"fathom/cluster"
 	"fathom/internal/testutil/testapi"
@@ -22,7 +21,7 @@ import (
 func openAPI(t *testing.T, srv *testapi.Server, readOnly bool) *cluster.Kube {
 	t.Helper()
 	config := testapi.Kubeconfig(t, t.TempDir(), "c", srv.URL, `{"token":"t"}`)
-	flags := genericclioptions.NewConfigFlags(false)
+	flags := &cluster.Flags{}
 	flags.KubeConfig = &config
 	c, err := cluster.Open(cluster.Options{Flags: flags, Dial: testclock.Dial, ReadOnly: readOnly, Etcd: cluster.EtcdOptions{Disabled: true}})
 	if err != nil {

@@ -191,7 +191,7 @@ func (f *flags) options() cluster.Options {
 		f.openLog() // it stays open until the program ends
 	}
 	cluster.SilenceKlog(f.log)
-	o := cluster.Options{Flags: f.kube, ReadOnly: f.readOnly, Etcd: f.etcd, Log: f.log, Logins: &f.logins}
+	o := cluster.Options{Flags: connectionFlags(f.kube), ReadOnly: f.readOnly, Etcd: f.etcd, Log: f.log, Logins: &f.logins}
 	o.KubeOptional = f.filesOnly || f.source.fromFile() || f.auditLog.isSet()
 	o.AuditLogs = f.auditLog.paths
 	o.Prometheus, o.PrometheusOf = f.prometheus, f.config.prometheusOf()

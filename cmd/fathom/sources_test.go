@@ -10,8 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"k8s.io/cli-runtime/pkg/genericclioptions"
-
 	"fathom/cluster"
 	"fathom/internal/testutil/pty"
 	"fathom/internal/testutil/testapi"
@@ -68,7 +66,7 @@ func TestEtcdAfterADeadContext(t *testing.T) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	opts := cluster.Options{Flags: genericclioptions.NewConfigFlags(false)}
+	opts := cluster.Options{Flags: &cluster.Flags{}}
 	opts.Flags.KubeConfig = &file
 	opts.Etcd = cluster.EtcdOptions{Endpoints: []string{etcd.URL}, Env: func(string) string { return "" }, HostRoot: t.TempDir()}
 	old, err := cluster.Open(opts)

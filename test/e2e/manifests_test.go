@@ -10,7 +10,6 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/cli-runtime/pkg/genericclioptions"
 
 	"fathom/actions"
 	"fathom/actions/journal"
@@ -67,7 +66,7 @@ func testManifestsLikeKubectl(t *testing.T) {
 	c := sample(t)
 	const ours, theirs = "z-forms-fathom", "z-forms-kubectl"
 	home, kubeconfig := t.TempDir(), c.Kubeconfig()
-	o := cluster.Options{Flags: genericclioptions.NewConfigFlags(false), Etcd: cluster.EtcdOptions{HostRoot: home, Env: func(string) string { return "" }}}
+	o := cluster.Options{Flags: &cluster.Flags{}, Etcd: cluster.EtcdOptions{HostRoot: home, Env: func(string) string { return "" }}}
 	o.Flags.KubeConfig = &kubeconfig
 	conn, err := cluster.Open(o)
 	if err != nil {

@@ -24,7 +24,6 @@ import (
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 	"go.etcd.io/etcd/server/v3/embed"
 	"go.uber.org/zap"
-	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/streaming/pkg/httpstream"
 	"k8s.io/streaming/pkg/httpstream/spdy"
 
@@ -208,7 +207,7 @@ func (p *etcdPod) serveForward(w http.ResponseWriter, r *http.Request) {
 }
 
 func (p *etcdPod) open(t *testing.T, readOnly bool, files transport.TLSInfo) *cluster.Cluster {
-	flags := genericclioptions.NewConfigFlags(false)
+	flags := &cluster.Flags{}
 	flags.KubeConfig = &p.kubeconfig
 
 	c, err := cluster.Open(cluster.Options{Flags: flags, ReadOnly: readOnly, Etcd: cluster.EtcdOptions{

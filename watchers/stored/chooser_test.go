@@ -35,7 +35,7 @@ func TestAuto(t *testing.T) {
 				api.Seed()
 				etcd.KV.Set("/registry"+systemKey, string(stored(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "kube-system", UID: c.uid}})), 0)
 				cl := testactions.NewRig(t, testactions.Servers{API: api, Etcd: etcd, ReadOnly: true}, nil).Cluster()
-				*cl.Options().Flags.Impersonate = c.as
+				cl.Options().Flags.Impersonate = &c.as
 				cl.Recognize(t.Context())
 				g := run.NewGroup(t.Context(), nil)
 				defer g.Stop()

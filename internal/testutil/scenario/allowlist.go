@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"k8s.io/cli-runtime/pkg/genericclioptions"
-
 	"fathom/cluster"
 	"fathom/internal/testutil/testcluster"
 )
@@ -81,7 +79,7 @@ func OpenRecorded(t *testing.T, rec *testcluster.Recorder, readOnly bool, more .
 		k, v, _ := strings.Cut(kv, "=")
 		env[k] = v
 	}
-	flags := genericclioptions.NewConfigFlags(false)
+	flags := &cluster.Flags{}
 	kubeconfig := rec.Kubeconfig()
 	flags.KubeConfig = &kubeconfig
 	o := cluster.Options{

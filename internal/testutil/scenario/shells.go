@@ -11,7 +11,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/cli-runtime/pkg/genericclioptions"
 
 	"fathom/cluster"
 	"fathom/cmd/fathom/app"
@@ -36,7 +35,7 @@ type shells struct {
 func NewShells(t *testing.T, c *testcluster.Cluster, pod *corev1.Pod, prompt string) *shells {
 	t.Helper()
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
-	flags, config := genericclioptions.NewConfigFlags(false), c.Kubeconfig()
+	flags, config := &cluster.Flags{}, c.Kubeconfig()
 	flags.KubeConfig = &config
 	cl, err := cluster.Open(cluster.Options{Flags: flags, Etcd: cluster.EtcdOptions{Disabled: true}})
 	if err != nil {

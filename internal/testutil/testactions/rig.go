@@ -11,8 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"k8s.io/cli-runtime/pkg/genericclioptions"
-
 	"fathom/actions"
 	"fathom/actions/journal"
 	"fathom/cluster"
@@ -40,7 +38,7 @@ type Servers struct {
 // NewRig returns a rig for these actions.
 func NewRig(t *testing.T, s Servers, known actions.Set) *Rig {
 	t.Helper()
-	o := cluster.Options{ReadOnly: s.ReadOnly, Flags: genericclioptions.NewConfigFlags(false)}
+	o := cluster.Options{ReadOnly: s.ReadOnly, Flags: &cluster.Flags{}}
 	kubeconfig := filepath.Join(t.TempDir(), "kubeconfig")
 	if s.API != nil {
 		config := strings.ReplaceAll(`{"apiVersion":"v1","kind":"Config","current-context":"admin@prod",

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 
@@ -27,7 +26,7 @@ func Options(t testing.TB, kubeconfig string, etcdEnv ...string) cluster.Options
 	}
 	o := cluster.Options{Etcd: cluster.EtcdOptions{HostRoot: t.TempDir(), Env: func(k string) string { return env[k] }}}
 	if kubeconfig != "" {
-		o.Flags = genericclioptions.NewConfigFlags(false)
+		o.Flags = &cluster.Flags{}
 		o.Flags.KubeConfig = &kubeconfig
 	}
 	return o

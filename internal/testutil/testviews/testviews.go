@@ -9,7 +9,6 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 	"github.com/charmbracelet/x/ansi"
-	"k8s.io/cli-runtime/pkg/genericclioptions"
 
 	"fathom/cluster"
 	"fathom/internal/run"
@@ -88,7 +87,7 @@ func Group(t testing.TB) *run.Group {
 func OpenAPI(t testing.TB, srv *testapi.Server, readOnly bool, more ...func(*cluster.Options)) *cluster.Cluster {
 	t.Helper()
 	config := testapi.Kubeconfig(t, t.TempDir(), "c", srv.URL, `{"token":"t"}`)
-	flags := genericclioptions.NewConfigFlags(false)
+	flags := &cluster.Flags{}
 	flags.KubeConfig = &config
 	o := cluster.Options{Flags: flags, ReadOnly: readOnly, Etcd: cluster.EtcdOptions{Disabled: true}}
 	for _, set := range more {

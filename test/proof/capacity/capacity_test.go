@@ -15,7 +15,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/cli-runtime/pkg/genericclioptions"
 
 	"fathom/actions"
 	"fathom/actions/registry"
@@ -93,7 +92,7 @@ func (w *world) checkSums(t *testing.T) {
 }
 
 func (w *world) connect(t *testing.T) *testactions.Rig {
-	flags := genericclioptions.NewConfigFlags(false)
+	flags := &cluster.Flags{}
 	flags.KubeConfig = new(w.Kubeconfig())
 
 	return testactions.Connect(t, cluster.Options{Flags: flags, Etcd: cluster.EtcdOptions{Disabled: true}}, registry.Known())
