@@ -31,6 +31,7 @@ import (
 	"fathom/cmd/fathom/app"
 	"fathom/internal/run"
 	"fathom/internal/testutil/testapi"
+	"fathom/internal/testutil/testclock"
 	"fathom/internal/testutil/testetcd"
 	"fathom/internal/testutil/testorigin"
 	"fathom/keymap"
@@ -51,6 +52,8 @@ const hostile = "A\x1b[2J\x1b[HB\x1b]52;c;ZXZpbA==\x07C\x1b]8;;http://evil\x1b\\
 // expectedFile, which says what it shows in each world.
 func TestEveryView(t *testing.T) {
 	expected := readExpected(t)
+	manyRows := testclock.Size(1_100, 10_000) // either fills several pages of a list
+
 	for i, w := range []world{
 		{name: "no API server", noAPI: true, rows: 1, text: "web-"},
 		{name: "no etcd", noEtcd: true, rows: 1, text: "web-"},
