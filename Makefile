@@ -13,17 +13,26 @@ TEST = $(GO) test -vet=off -timeout $(TIMEOUT)
 LARGE_HEAP = GOGC=400 GOMEMLIMIT=3GiB
 # Go's test cache does not see the files that a child process reads, so `make test` always runs these packages.
 UNCACHED = ./internal/house ./test/e2e
-# The packages with tests that need the sandbox.
+# The packages of `make sandbox-suite`. `make test` runs the tutorial in test/e2e, which needs no sandbox.
 SANDBOXED = ./test/e2e ./test/integration ./test/integration/origins
-# Packages in which neither code nor tests start a goroutine. The race detector would only make them ten times slower.
-SEQUENTIAL = ./internal/diff/... ./internal/manifests ./internal/mask ./internal/safe ./ui/chart ./ui/draw ./ui/table ./ui/text ./ui/tree \
-	./watchers/etcd/codec ./watchers/kinds ./watchers/versions/...
+# The packages of `make race`: those that own state that goroutines share.
+RACED = ./actions ./actions/forward ./analysis/diagnosis ./analysis/diagnosis/internal/engine ./cluster ./cluster/credentials \
+	./internal/run ./ui ./ui/term ./watchers ./watchers/collect ./watchers/etcd ./watchers/feed ./watchers/podlogs ./watchers/scan
 # With CGO, kustomize's support for Go plugins makes every test binary keep all code and go through the system's linker.
 NO_PLUGINS = kustomize_disable_go_plugin_support
 # The build tags of the tests that `make test` does not run.
 TAGS = proof,scale,screenshots
 
-packages-except = $$($(GO) list ./... | grep -vxF "$$($(GO) list $(1))")
+# test/sweeps.txt has whole packages, and single tests of other packages.
+SWEEP_PACKAGES = $(shell awk '/^\./ && NF == 1' test/sweeps.txt)
+PACKAGES_WITH_SWEEPS = $(sort $(shell awk '/^\./ && NF > 1 { print $$1 }' test/sweeps.txt))
+SWEEP_TESTS = '^($(shell awk '/^\./ { for (i = 2; i <= NF; i++) print $$i }' test/sweeps.txt | paste -sd '|' -))$$'
+
+# With ONCE=1, `make test` leaves out the packages that `make race` and `make sandbox-suite` run.
+NOT_IN_TEST = $(SWEEP_PACKAGES) $(if $(ONCE),$(RACED) $(SANDBOXED),$(filter-out ./test/e2e,$(SANDBOXED)))
+ALL_PACKAGES = $(patsubst fathom/%,./%,$(shell $(GO) list -e ./...))
+# cmd/fathom takes longest, so it starts first.
+UNIT_PACKAGES = ./cmd/fathom $(filter-out ./cmd/fathom $(UNCACHED) $(NOT_IN_TEST),$(ALL_PACKAGES))
 
 # etcd members elect a new leader when they wait too long for the processor, so no compiler runs beside them.
 .NOTPARALLEL:
@@ -36,13 +45,14 @@ help:
 	@echo 'make dist         tarballs, .deb and .rpm in dist/, with checksums'
 	@echo 'make demo         open fathom on a sandbox cluster with sample workloads'
 	@echo 'make demo-sample  regenerate the sample that fathom --demo shows'
-	@echo 'make test         the tests that need no control plane; needs only Go'
-	@echo 'make test-all     make test, make race and make sandbox-suite, in turn; needs tmux and a C compiler'
-	@echo 'make race         the unit tests with the race detector'
-	@echo 'make sandbox-suite  the tests on real control planes'
+	@echo 'make test         unit tests, the cases of the rules, and the tutorial; needs only Go'
+	@echo 'make sweeps       the slow tests in test/sweeps.txt: every view, random histories, several etcd members'
+	@echo 'make race         the packages that own shared state, with the race detector; needs a C compiler'
+	@echo 'make sandbox-suite  the tests on real control planes; needs Linux and tmux'
+	@echo 'make test-all     these four in turn, each test once'
 	@echo 'make check        gofmt, vet, staticcheck'
 	@echo 'make real-node    get kubelet, containerd, runc and busybox for `fathom-sandbox up --real-node`'
-	@echo 'make proof        comparisons with other software; PROOF=NAME runs one test, or a group of test/proof/groups.txt'
+	@echo 'make proof        comparisons with other software, and every package raced; PROOF=NAME runs one test, or a group of test/proof/groups.txt'
 	@echo 'make soak         random keys for an hour, or for SOAK'
 	@echo 'make bench        Go benchmarks, 50,000 and 150,000 pods, 1,000,000 etcd keys, and make latency; BENCH=NAME runs one'
 	@echo 'make latency      the scenarios of test/e2e that have limits on time, held to them'
@@ -103,20 +113,32 @@ demo-sample: build
 
 .PHONY: test
 test: bin/fathom
-	$(LARGE_HEAP) $(TEST) $(call packages-except,$(UNCACHED))
-	$(TEST) -count 1 $(UNCACHED)
-	@echo 'Not run: the race detector, and the tests that need the sandbox. make test-all runs them.'
+	@$(LARGE_HEAP) $(TEST) -skip $(SWEEP_TESTS) $(UNIT_PACKAGES)
+	@$(TEST) -count 1 -skip $(SWEEP_TESTS) $(filter-out $(NOT_IN_TEST),$(UNCACHED))
+	@echo 'Not run: make sweeps, make race and make sandbox-suite. make test-all includes them.'
 
 .PHONY: test-all
-test-all: test race sandbox-suite
+test-all: ONCE = 1
+test-all: test sweeps race sandbox-suite
+
+# The last line repeats the terminal's tests on the paths that macOS and su take.
+.PHONY: sweeps
+sweeps:
+	$(LARGE_HEAP) $(TEST) $(SWEEP_PACKAGES)
+	$(LARGE_HEAP) $(TEST) -run $(SWEEP_TESTS) $(PACKAGES_WITH_SWEEPS)
+	$(TEST) -tags termfallback -skip $(SWEEP_TESTS) ./ui/term
 
 RACE = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(TEST) -race -tags $(NO_PLUGINS)
 
-# The last line repeats the terminal's tests on the paths that macOS and su take.
 .PHONY: race
 race:
-	$(RACE) $(call packages-except,$(SEQUENTIAL) $(UNCACHED) ./test/...)
-	$(TEST) -tags termfallback ./ui/term
+	$(RACE) -skip $(SWEEP_TESTS) $(RACED)
+
+# The proof group race.
+.PHONY: race-all
+race-all: TIMEOUT = 3h
+race-all: bin/fathom
+	$(RACE) -count 1 ./...
 
 # One package after the other, each with two sandboxes at once.
 .PHONY: sandbox-suite

@@ -7,9 +7,6 @@ import (
 	tea "charm.land/bubbletea/v2"
 )
 
-// Slower is the factor by which tests are slower than without the race detector.
-const Slower = slower
-
 // Loop runs a model like a Screen does, but without a terminal: the test passes it the received bytes and gets those to
 // write. It only uses the time of package time, so it works in a bubble of testing/synctest.
 type Loop struct {

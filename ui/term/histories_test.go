@@ -216,7 +216,7 @@ func live(t *testing.T, seed uint64, how answering, do func(*person)) (wrong, al
 }
 
 // people is the number of simulated users of each kind. Each of them opens several dialogs.
-var people = flag.Uint64("people", 400/term.Slower, "how many people type into dialogs")
+var people = flag.Uint64("people", 400, "how many people type into dialogs")
 
 // Nothing changes unless the answer was typed after the terminal had displayed the question, however the line behaves.
 func TestOnlyAnswersToShownQuestionsCount(t *testing.T) {
