@@ -13,9 +13,16 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  test:
+  linux:
+    name: ${{ matrix.step }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90 # without a cache, Kubernetes is compiled first
+    timeout-minutes: 60 # without a cache, Kubernetes is compiled first
+    strategy:
+      fail-fast: false
+      matrix:
+        step: [check, test, sweeps, race, sandbox-suite]
+    env:
+      STEP: ${{ matrix.step }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -23,10 +30,15 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
-          cache-dependency-path: |
-            go.sum
-            cmd/sandbox/go.sum
-      - run: .ci/run
+          cache: false # all steps would share one key, although they compile different things
+      - uses: actions/cache@v4
+        with:
+          key: go-${{ matrix.step }}-${{ hashFiles('go.mod', 'go.sum', 'cmd/sandbox/go.sum', 'Makefile') }}
+          path: |
+            ~/go/pkg/mod
+            ~/.cache/go-build
+            ~/.cache/staticcheck
+      - run: .ci/run "$STEP"
 
   macos:
     runs-on: macos-15
