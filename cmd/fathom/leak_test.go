@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"net"
+	"runtime/debug"
 	"testing"
 	"time"
 
@@ -18,10 +19,19 @@ import (
 	"fathom/views"
 )
 
+// checkLeaksAtCleanup fails the test if a goroutine that starts after this call outlives it.
+func checkLeaksAtCleanup(t *testing.T) {
+	before := goleak.IgnoreCurrent()
+
+	t.Cleanup(func() {
+		debug.FreeOSMemory() // waits for a collection that the hub has begun, which cannot be cancelled
+		goleak.VerifyNone(t, before)
+	})
+}
+
 // Everything that a session starts ends with it, even if no server ever responds.
 func TestNothingOutlivesTheSession(t *testing.T) {
-	before := goleak.IgnoreCurrent()
-	t.Cleanup(func() { goleak.VerifyNone(t, before) }) // the last: the silent server has ended by then
+	checkLeaksAtCleanup(t) // the last: the silent server has ended by then
 	silent := silentServer(t)
 	dir := t.TempDir()
 	kubeconfig := testapi.Kubeconfig(t, dir, "c", "http://"+silent, "{}")

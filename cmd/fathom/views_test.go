@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -17,7 +16,6 @@ import (
 	"unicode"
 
 	tea "charm.land/bubbletea/v2"
-	"go.uber.org/goleak"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	storagev1 "k8s.io/api/storage/v1"
@@ -180,11 +178,7 @@ const storedPod = `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"x"}}`
 // start starts the servers of the world and a session on them. Nothing of them outlives the test.
 func (w world) start(t *testing.T) (*views.Catalog, *views.Env) {
 	t.Helper()
-	before := goleak.IgnoreCurrent()
-	t.Cleanup(func() {
-		debug.FreeOSMemory() // waits for a collection that the hub has begun, which cannot be cancelled
-		goleak.VerifyNone(t, before)
-	})
+	checkLeaksAtCleanup(t)
 	dir := t.TempDir()
 	t.Setenv("HOME", dir)
 	t.Setenv("XDG_STATE_HOME", dir)
