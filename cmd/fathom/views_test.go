@@ -405,12 +405,14 @@ type visitor struct {
 	pane pane.Pane
 	cat  *views.Catalog
 	env  *views.Env
+
+	canvas draw.Canvas // reused, because a frame is drawn after every key
 }
 
 func (h *visitor) frame(width, height int) string {
-	c := draw.NewCanvas(width, height)
-	h.pane.Draw(c.Area(), true)
-	return c.Plain()
+	h.canvas.Resize(width, height)
+	h.pane.Draw(h.canvas.Area(), true)
+	return h.canvas.Plain()
 }
 
 // filter sets a filter and waits until the rows are filtered.
