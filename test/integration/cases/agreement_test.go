@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -26,6 +27,15 @@ func TestViewsAgreeOnTheDemo(t *testing.T) {
 
 	sample := []txtar.File{{Name: "dump", Data: []byte("sample.tar.gz")}}
 	withInputs(t, "../../../cmd/fathom/demo", sample, (&agreement{opensAllTrees: true}).check)
+}
+
+func TestViewsAgreeOnEveryCase(t *testing.T) {
+	t.Parallel()
+
+	forEachCase(t, func(t *testing.T, file string) {
+		_, inputs, _ := readCase(t, file)
+		withInputs(t, filepath.Dir(file), inputs, new(agreement).check)
+	})
 }
 
 // printedRow is what a view says in JSON.

@@ -49,19 +49,22 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-func TestCases(t *testing.T) {
+func TestCases(t *testing.T) { forEachCase(t, checkCase) }
+
+func forEachCase(t *testing.T, check func(t *testing.T, file string)) {
 	files, err := filepath.Glob("testdata/*/*.txtar")
 	must(t, err)
 
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(strings.TrimPrefix(file, "testdata/"), ".txtar"), func(t *testing.T) {
 			t.Parallel()
-			checkCase(t, file)
+			check(t, file)
 		})
 	}
 }
 
-func checkCase(t *testing.T, file string) {
+// readCase returns an archive and its two parts, which share its files.
+func readCase(t *testing.T, file string) (archive *txtar.Archive, inputs, commands []txtar.File) {
 	archive, err := txtar.ParseFile(file)
 	must(t, err)
 
@@ -70,10 +73,12 @@ func checkCase(t *testing.T, file string) {
 		t.Fatal("a case needs an input, and then a command")
 	}
 
-	update := os.Getenv("FATHOM_UPDATE") != ""
-	inputs, commands := archive.Files[:first], archive.Files[first:]
+	return archive, archive.Files[:first], archive.Files[first:]
+}
 
-	t.Run("agreement", func(t *testing.T) { withInputs(t, filepath.Dir(file), inputs, new(agreement).check) })
+func checkCase(t *testing.T, file string) {
+	update := os.Getenv("FATHOM_UPDATE") != ""
+	archive, inputs, commands := readCase(t, file)
 
 	for i, command := range commands {
 		got := runCommand(t, filepath.Dir(file), inputs, command.Name)
