@@ -13,7 +13,7 @@ import (
 
 // TestDashboard follows a crashing pod, an election and an outage, without leaving the dashboard.
 func TestDashboard(t *testing.T) {
-	c := ownLong(t, "--steady")
+	c := use(t, withSample, testcluster.Last)
 	term := c.Open(t, 200, 60, "--host-root "+c.HostRoot()+" -c 'dashboard shop'")
 
 	// next waits until the pattern's group is not what it was.

@@ -4,9 +4,10 @@ import (
 	"testing"
 
 	"fathom/internal/testutil/scenario"
+	"fathom/internal/testutil/testcluster"
 )
 
 // TestHealthyCluster looks for faults where there are none.
 func TestHealthyCluster(t *testing.T) {
-	scenario.IsHealthy(t, own(t, "--members", "1", "--nodes", "4", "--seed", "none"))
+	scenario.IsHealthy(t, use(t, empty, testcluster.First))
 }

@@ -14,7 +14,7 @@ import (
 // TestHistory opens a key's history and watches keys in a terminal while another client writes.
 func TestHistory(t *testing.T) {
 	hasLimits(t)
-	c := own(t, "--etcd-only", "--members", "3")
+	c := use(t, onlyEtcd, testcluster.Alone) // it compacts
 	cli := c.Etcd(t)
 	ctx := t.Context()
 	put := func(key, value string) int64 {

@@ -9,11 +9,13 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"fathom/internal/testutil/testcluster"
 )
 
 // A lease is revoked by its key: not without its ID typed, not when the dialog is put away, and then with all of its keys and nothing else.
 func TestRevokeLease(t *testing.T) {
-	h := newKeyHand(t, own(t, "--etcd-only")) // the list has the leases of all
+	h := newKeyHand(t, use(t, onlyEtcd, testcluster.First)) // the list has the leases of all
 	type lease struct {
 		id   clientv3.LeaseID
 		keys []string

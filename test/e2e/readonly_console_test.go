@@ -11,9 +11,9 @@ import (
 // ofKubeVirt are the kinds that have a console.
 var ofKubeVirt = []string{"VirtualMachine", "VirtualMachineInstance"}
 
-// Read-only mode refuses the console of a machine, although that is a GET. The definitions would disturb a shared sandbox.
+// Read-only mode refuses the console of a machine, although that is a GET. The definitions would hide the sample's.
 func TestReadOnlyConsole(t *testing.T) {
-	c := own(t, "--seed", "none", "--members", "1", "--nodes", "3")
+	c := use(t, empty, testcluster.Beside)
 	for _, kind := range ofKubeVirt {
 		named := strings.NewReplacer("KIND", kind, "PLURAL", strings.ToLower(kind)+"s").Replace
 		c.Apply(t, named(`{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: PLURAL.kubevirt.io}, spec: {group: kubevirt.io, scope: Namespaced,

@@ -1,12 +1,10 @@
 package e2e
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"testing"
 
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"fathom/internal/testutil/scenario"
@@ -16,21 +14,19 @@ import (
 // TestIdleEtcd looks at an etcd to which nobody writes. fathom must not move its Raft index, whether in read-only mode
 // or not.
 func TestIdleEtcd(t *testing.T) {
-	c := own(t, "--seed", "none", "--nodes", "1")
-	for _, name := range []string{"kwok", "scheduler", "controller-manager", "apiserver"} {
-		c.Run(t, "kill", name)
-	}
+	c := own(t, "--etcd-only")
 	cli := c.Etcd(t)
-	leases, err := cli.Leases(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, l := range leases.Leases { // each would expire by a raft proposal
-		_, err := cli.Revoke(t.Context(), l.ID)
-		if hasExpired := errors.Is(err, rpctypes.ErrLeaseNotFound); err != nil && !hasExpired {
+	for _, o := range []struct{ directory, kind, name string }{
+		{"namespaces", "Namespace", "default"},
+		{"namespaces", "Namespace", "kube-system"},
+		{"minions", "Node", "worker"},
+	} {
+		value := fmt.Sprintf(`{"apiVersion":"v1","kind":%q,"metadata":{"name":%q,"uid":%[2]q}}`, o.kind, o.name)
+		if _, err := cli.Put(t.Context(), "/registry/"+o.directory+"/"+o.name, value); err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	lookAtIdleEtcd(t, c, cli)
 	// Check that the index would show it: requesting the alarms is a proposal, although it only reads.
 	before := scenario.SteadyMembers(t, cli)

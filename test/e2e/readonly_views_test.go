@@ -15,7 +15,7 @@ func testReadOnlyViews(t *testing.T) {
 // These views have most of the keys that change something. TestProofReadOnlyViews presses those of all views.
 func TestEveryKeyInReadOnlyMode(t *testing.T) {
 	start := func(t *testing.T) *testcluster.Cluster {
-		return ownLong(t, "--members", "1", "--nodes", "3", "--seed", "none")
+		return use(t, withCanaries, testcluster.Last) // it kills the controllers
 	}
 
 	inOwnProcess(t, start, func(c *testcluster.Cluster) {

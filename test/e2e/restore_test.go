@@ -41,7 +41,7 @@ func books(t *testing.T, c *testcluster.Cluster) map[string]*unstructured.Unstru
 
 // TestRestore deletes a namespace with kubectl, and brings it back from a snapshot with encrypted Secrets. Then it puts single objects back.
 func TestRestore(t *testing.T) {
-	c := ownLong(t, "--seed", "none", "--nodes", "2", "--members", "1", "--lean", "--encrypt")
+	c := ownLong(t, "--seed", "none", "--nodes", "2", "--members", "1", "--encrypt")
 	env, dir := c.Env(t), t.TempDir()
 	file, keys := filepath.Join(dir, "backup.db"), "--encryption-config="+filepath.Join(c.HostRoot(), "etc/kubernetes/enc/encryption-config.yaml")
 	apply := func(what string, args ...string) {

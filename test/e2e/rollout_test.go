@@ -74,7 +74,7 @@ func TestFollowCommand(t *testing.T) {
 
 // Ship a bad image, see the cause, roll back from the fault, see it resolved, and save the hand-over.
 func TestIncidentToItsEnd(t *testing.T) {
-	c := emptyAlone(t)
+	c := use(t, empty, testcluster.Beside)
 	ns, page := namespace(t, c), filepath.Join(t.TempDir(), "hand-over.md")
 
 	c.Kubectl(t, "apply", "--server-side", "--field-manager", "fathom", "-f", writeRelease(t, ns, "web:1", ""))

@@ -12,7 +12,7 @@ import (
 // TestSlowLine types a filter into fathom on a real control plane, over 300 ms there and back and 50 KB/s, while pods change.
 func TestSlowLine(t *testing.T) {
 	hasLimits(t)
-	c := own(t, "--members", "1", "--nodes", "3", "--seed", "none")
+	c := use(t, empty, testcluster.Last)
 	c.Run(t, "load", "--nodes", "30", "--pods", "600")
 	for _, l := range []struct {
 		name string

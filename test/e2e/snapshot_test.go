@@ -57,7 +57,7 @@ func fill(t *testing.T, c *clientv3.Client, n int) {
 // On three members with mTLS: a snapshot is taken from a follower, etcd's own library says that it is what etcd holds, and a drill of it passes;
 // of one that was cut off or changed it is refused. A save that is ended leaves nothing.
 func TestSnapshots(t *testing.T) {
-	c := own(t, "--etcd-only", "--members", "3")
+	c := use(t, onlyEtcd, testcluster.Alone) // it compacts
 	env := append(c.Env(t), "KUBECONFIG=")
 	client := c.Etcd(t)
 	fill(t, client, 400)

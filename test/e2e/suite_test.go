@@ -1,7 +1,7 @@
 // Package e2e runs the built program on real control planes and etcd clusters, as a user does.
 //
-// Each file has one scenario. It begins by asking for a sandbox: [sample], [sampleAlone], [emptyAlone], [sharedEtcd] or [own].
-// Scenarios run side by side, in any order, and each can run alone. They wait for conditions; time only counts with -timed.
+// Each file has one scenario. It begins by asking for a sandbox: one of those in this file, or [own] if none of them serves.
+// Scenarios run side by side, and each can run alone. They wait for conditions; time only counts with -timed.
 package e2e
 
 import (
@@ -11,7 +11,6 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -21,157 +20,61 @@ import (
 	"fathom/internal/testutil/testcluster"
 )
 
-var (
-	sandboxes = flag.Int("sandboxes", 2, "how many sandboxes may run at once")
-	seats     = flag.Int("seats", 4, "how many scenarios may use a shared sandbox at once")
-	timed     = flag.Bool("timed", false, "run only the scenarios with limits on time, one after the other, and hold them to these; needs an idle machine")
-)
+var timed = flag.Bool("timed", false, "run only the scenarios with limits on time, one after the other, and hold them to these; needs an idle machine")
 
 func TestMain(m *testing.M) {
 	flag.Parse()
-	// Scenarios mostly wait, and take their turns in this file. Go's own limit, one for each core, would only hold them up.
-	if err := flag.Set("test.parallel", "1000"); err != nil {
-		panic(err)
-	}
 	if *timed {
-		*sandboxes, *seats = 1, 1
+		testcluster.OneAtATime()
+		withSample.Favoured = false
 	}
-	os.Exit(m.Run())
+	os.Exit(testcluster.RunTests(m))
 }
 
+// The shared sandboxes.
 var (
-	withSample = &sandbox{args: []string{"--steady"}, rank: 2, favoured: true}
-	onlyEtcd   = &sandbox{args: []string{"--etcd-only"}}
-	empty      = &sandbox{args: []string{"--seed", "none", "--nodes", "2", "--members", "1", "--lean"}, rank: 1}
+	withSample   = &testcluster.Sandbox{Args: []string{"--steady"}, Rank: 3, Favoured: true}
+	empty        = &testcluster.Sandbox{Args: []string{"--seed", "none", "--nodes", "4", "--members", "1"}, Rank: 2}
+	withCanaries = &testcluster.Sandbox{Args: []string{"--seed", "none", "--nodes", "3", "--members", "1"}, Rank: 1} // its scenarios plant them
+	onlyEtcd     = &testcluster.Sandbox{Args: []string{"--etcd-only"}, Rank: 1}
 )
+
+// use waits for a scenario's turn on a sandbox.
+func use(t *testing.T, s *testcluster.Sandbox, access testcluster.Access) *testcluster.Cluster {
+	if *timed && !limited[t.Name()] {
+		t.Skip("it has no limits on time")
+	}
+
+	return s.Use(t, access)
+}
 
 // sample returns the control plane with the sample workloads, which others use at the same time. A scenario may read all of it, and
 // changes only its own [namespace] and its own keys.
-func sample(t *testing.T) *testcluster.Cluster { return withSample.use(t, false) }
+func sample(t *testing.T) *testcluster.Cluster { return use(t, withSample, testcluster.Beside) }
 
 // sampleAlone returns the same control plane when nobody else uses it. A scenario may disturb it, and leaves it running.
-func sampleAlone(t *testing.T) *testcluster.Cluster { return withSample.use(t, true) }
+func sampleAlone(t *testing.T) *testcluster.Cluster { return use(t, withSample, testcluster.Alone) }
 
-// emptyAlone returns a small control plane without workloads when nobody else uses it. A scenario may compact its etcd.
-func emptyAlone(t *testing.T) *testcluster.Cluster { return empty.use(t, true) }
+// emptyAlone returns a small control plane without the sample when nobody else uses it. A scenario may compact its etcd.
+func emptyAlone(t *testing.T) *testcluster.Cluster { return use(t, empty, testcluster.Alone) }
 
 // sharedEtcd returns three members of etcd, on which a scenario changes only its own keys.
-func sharedEtcd(t *testing.T) *testcluster.Cluster { return onlyEtcd.use(t, false) }
+func sharedEtcd(t *testing.T) *testcluster.Cluster { return use(t, onlyEtcd, testcluster.Beside) }
 
 // own returns a new sandbox with arguments for `up`.
 func own(t *testing.T, args ...string) *testcluster.Cluster {
-	return (&sandbox{args: args}).use(t, true)
+	return use(t, &testcluster.Sandbox{Args: args}, testcluster.Last)
 }
 
 // ownLong is like own for a scenario that takes a minute or more. These begin first, so that none runs by itself at the end.
 func ownLong(t *testing.T, args ...string) *testcluster.Cluster {
-	return (&sandbox{args: args, rank: 1}).use(t, true)
+	return use(t, &testcluster.Sandbox{Args: args, Rank: 1}, testcluster.Last)
 }
 
 // ownPair returns two new sandboxes. They take two turns, so they come last.
 func ownPair(t *testing.T, args ...string) (first, second *testcluster.Cluster) {
-	first = (&sandbox{args: args, rank: -1, extra: 1}).use(t, true)
+	first = use(t, &testcluster.Sandbox{Args: args, Rank: -1, Extra: 1}, testcluster.Last)
 	return first, testcluster.Start(t, args...)
-}
-
-// sandbox runs from the first of its scenarios to the last.
-type sandbox struct {
-	args []string
-	rank int // the higher, the sooner it starts
-
-	extra    int  // how many more sandboxes its scenario starts
-	favoured bool // see [testcluster.LaunchFavoured]
-
-	// Guarded by turns.
-	sharing, all int // scenarios that have not ended
-	busy         int // those that run
-	alive        bool
-
-	starting sync.Mutex
-	cluster  *testcluster.Cluster
-	stop     func() error
-}
-
-// turns decides which scenarios run.
-var turns = struct {
-	*sync.Cond
-	waiting []*sandbox // in the order in which they start
-	alive   int
-}{Cond: sync.NewCond(new(sync.Mutex))}
-
-// use waits for a scenario's turn. All scenarios are counted before the first one runs, because t.Parallel returns only then.
-func (s *sandbox) use(t *testing.T, alone bool) *testcluster.Cluster {
-	testcluster.NeedSandbox(t)
-	if *timed && !limited[t.Name()] {
-		t.Skip("it has no limits on time")
-	}
-	s.book(alone)
-	t.Parallel()
-	s.enter(alone)
-	began := time.Now()
-	t.Cleanup(func() {
-		t.Logf("%s took %v once it was its turn", t.Name(), time.Since(began).Round(time.Second))
-		s.leave(t, alone)
-	})
-	s.starting.Lock()
-	defer s.starting.Unlock()
-	if s.cluster == nil {
-		launch := testcluster.Launch
-		if s.favoured && !*timed {
-			launch = testcluster.LaunchFavoured
-		}
-		s.cluster, s.stop = launch(t, s.args...)
-	}
-	began = time.Now()
-	return s.cluster
-}
-
-func (s *sandbox) book(alone bool) {
-	turns.L.Lock()
-	defer turns.L.Unlock()
-	if !alone {
-		s.sharing++
-	}
-	if s.all++; s.all > 1 {
-		return
-	}
-	turns.waiting = append(turns.waiting, s)
-	slices.SortStableFunc(turns.waiting, func(a, b *sandbox) int { return b.rank - a.rank })
-}
-
-func (s *sandbox) enter(alone bool) {
-	turns.L.Lock()
-	defer turns.L.Unlock()
-	for {
-		hasRoom := turns.alive == 0 || turns.alive+s.extra < *sandboxes
-		if !s.alive && hasRoom && turns.waiting[0] == s {
-			s.alive, turns.alive, turns.waiting = true, turns.alive+1+s.extra, turns.waiting[1:]
-			turns.Broadcast()
-		}
-		if s.alive && (alone && s.sharing+s.busy == 0 || !alone && s.busy < *seats) {
-			s.busy++
-			return
-		}
-		turns.Wait()
-	}
-}
-
-func (s *sandbox) leave(t *testing.T, alone bool) {
-	turns.L.Lock()
-	defer turns.L.Unlock()
-	defer turns.Broadcast()
-	if s.busy--; !alone {
-		s.sharing--
-	}
-	if s.all--; s.all > 0 {
-		return
-	}
-	if s.cluster != nil {
-		if err := s.stop(); err != nil {
-			t.Error(err)
-		}
-	}
-	s.cluster, s.alive, turns.alive = nil, false, turns.alive-1-s.extra
 }
 
 // namespace creates a scenario's own namespace. It goes with the sandbox. Its name puts it behind the samples in every list.

@@ -23,6 +23,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"fathom/analysis/history"
+	"fathom/internal/testutil/testcluster"
 	"fathom/internal/testutil/testsandbox"
 	"fathom/watchers"
 	"fathom/watchers/collect"
@@ -55,8 +56,7 @@ type collected struct {
 }
 
 func TestCollectedHistory(t *testing.T) {
-	t.Parallel()
-	s := startSandbox(t, "--seed", "none", "--nodes", "1", "--members", "1", "--lean")
+	s := use(t, withoutSample, testcluster.Last)
 
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)

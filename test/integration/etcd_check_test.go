@@ -61,8 +61,7 @@ func noBreach(t *testing.T, k *check.Checker) *check.Live {
 // TestEtcdCanary watches a real cluster with many changes, while members die and return, and history is
 // compacted. No guarantee may be broken, and all of them have to be checked.
 func TestEtcdCanary(t *testing.T) {
-	t.Parallel()
-	c := testcluster.Start(t, "--etcd-only")
+	c := troubledEtcd.Use(t, testcluster.Alone)
 	k, w, cli := startChecker(t, c)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
@@ -123,8 +122,7 @@ func TestEtcdCanary(t *testing.T) {
 // TestEtcdHashes compares members that are identical, one that was modified without etcd's knowledge, and a case
 // without a majority.
 func TestEtcdHashes(t *testing.T) {
-	t.Parallel()
-	c := testcluster.Start(t, "--etcd-only")
+	c := troubledEtcd.Use(t, testcluster.Last)
 	k, w, cli := startChecker(t, c)
 	for i := range 50 {
 		if _, err := cli.Put(t.Context(), fmt.Sprintf("key%d", i%20), fmt.Sprint(i)); err != nil {

@@ -66,8 +66,7 @@ func healthy(s *etcd.Snapshot, n int) error {
 }
 
 func TestEtcdMembers(t *testing.T) {
-	t.Parallel()
-	c := testcluster.Start(t, "--etcd-only")
+	c := troubledEtcd.Use(t, testcluster.First)
 	w, wait := watchMembers(t, readEtcd(t, c))
 	recovered := func() *etcd.Snapshot {
 		t.Helper()

@@ -31,7 +31,6 @@ func TestEtcdOperations(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{3, 5} {
 		t.Run(fmt.Sprintf("%d members", n), func(t *testing.T) {
-			t.Parallel()
 			testOperations(t, n)
 		})
 	}
@@ -47,7 +46,7 @@ type etcdRig struct {
 
 func startEtcd(t *testing.T, args ...string) *etcdRig {
 	t.Helper()
-	c := testcluster.Start(t, append([]string{"--etcd-only"}, args...)...)
+	c := ownEtcd(t, args...)
 	return &etcdRig{testsandbox.NewRunner(t, etcdOptions(t, c)), t, c, c.Etcd(t)}
 }
 
@@ -239,7 +238,6 @@ func testNewMember(t *testing.T, e *etcdRig, n int) {
 }
 
 func TestEtcdNospace(t *testing.T) {
-	t.Parallel()
 	e := startEtcd(t, "--members", "3", "--quota-bytes", fmt.Sprint(16<<20))
 	if err := e.fill("/fill/", 64, 1000, 16384); !errors.Is(err, rpctypes.ErrNoSpace) {
 		t.Fatalf("filling it up: %v", err)
@@ -272,7 +270,6 @@ func TestEtcdNospace(t *testing.T) {
 // TestEtcdLostAnswers resets the stream of each request after etcd has answered. fathom then checks the outcome, and sends
 // nothing twice.
 func TestEtcdLostAnswers(t *testing.T) {
-	t.Parallel()
 	e := startEtcd(t, "--members", "3")
 	must(t, e.fill("/fill/", 100, 20, 4096))
 	rec := testcluster.NewRecorder(t, e.c)
@@ -326,7 +323,6 @@ func TestEtcdLostAnswers(t *testing.T) {
 // TestEtcdDefragmentationKilled kills a member while it is rewriting its database. The outcome is reported as unknown, and
 // the member restarts with its old data.
 func TestEtcdDefragmentationKilled(t *testing.T) {
-	t.Parallel()
 	e := startEtcd(t, "--members", "3")
 	must(t, e.fill("/big/", 192, 1, 1<<20))
 	m := e.follower()

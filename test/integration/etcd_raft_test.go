@@ -27,9 +27,8 @@ func call(t *testing.T, what string, f func(ctx context.Context) error) {
 }
 
 func TestEtcdRaft(t *testing.T) {
-	t.Parallel()
-	began := time.Now().Add(-time.Minute) // the kernel tells the start of a process roughly
-	c := testcluster.Start(t, "--etcd-only", "--members", "3", "--fsync")
+	c := ownEtcd(t, "--members", "3", "--fsync")
+	began := time.Now().Add(-time.Minute) // before the members: the kernel tells the start of a process roughly
 	writer := testsandbox.Open(t, etcdOptions(t, c)).Etcd()
 	e := readEtcd(t, c)
 	w, wait := watchMembers(t, e)
@@ -183,8 +182,7 @@ func TestEtcdSizes(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{1, 5, 7} {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
-			t.Parallel()
-			c := testcluster.Start(t, "--etcd-only", "--members", fmt.Sprint(n))
+			c := ownEtcd(t, "--members", fmt.Sprint(n))
 			closed := readOnly(etcdOptions(t, c))
 			closed.Etcd.MetricsURLs = []string{fmt.Sprintf("http://127.0.0.1:%d", testcluster.FreePort(t))}
 			_, wait := watchMembers(t, readEtcd(t, c))
@@ -222,8 +220,7 @@ func TestEtcdSizes(t *testing.T) {
 
 // With authentication on, and a user that may not see the status (etcd before 3.5.32 and 3.6.12 shows it to root only).
 func TestEtcdStatusDenied(t *testing.T) {
-	t.Parallel()
-	c := testcluster.Start(t, "--etcd-only", "--members", "3")
+	c := healthyEtcd.Use(t, testcluster.Last)
 	writer := testsandbox.Open(t, etcdOptions(t, c)).Etcd()
 	_, wait := watchMembers(t, readEtcd(t, c))
 	wait("three members", func(s *etcd.Snapshot) error { return healthy(s, 3) })
@@ -253,8 +250,7 @@ func TestEtcdStatusDenied(t *testing.T) {
 
 // fathom makes no Raft proposals. Nobody else uses the cluster, and the commit index of every member must not move.
 func TestEtcdIdleIndex(t *testing.T) {
-	t.Parallel()
-	c := testcluster.Start(t, "--etcd-only", "--members", "3")
+	c := healthyEtcd.Use(t, testcluster.First)
 	proposesNothing(t, c, func(t *testing.T) {
 		_, wait := watchMembers(t, readEtcd(t, c)) // a new watcher looks at everything, also at what it seldom looks at
 		first := wait("all is looked at", func(s *etcd.Snapshot) error {

@@ -12,7 +12,6 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"fathom/cluster"
-	"fathom/internal/testutil/testcluster"
 	"fathom/internal/testutil/testsandbox"
 	"fathom/watchers/etcd"
 	"fathom/watchers/etcd/keys"
@@ -22,8 +21,7 @@ import (
 // TestEtcdScans searches, scans and lists on a real cluster of three members, and looks at what it costs: no raft entry, and nothing
 // of the leader.
 func TestEtcdScans(t *testing.T) {
-	t.Parallel()
-	c := testcluster.Start(t, "--etcd-only", "--members", "3")
+	c := ownEtcd(t, "--members", "3")
 	e, other := readEtcd(t, c), c.Etcd(t)
 	ctx := t.Context()
 	var bytes int64
@@ -157,8 +155,7 @@ func memberAt(t *testing.T, cl *clientv3.Client, endpoint string) string {
 
 // TestEtcdUsers asks for users and roles where authentication is on, as root and as a user who may read one prefix.
 func TestEtcdUsers(t *testing.T) {
-	t.Parallel()
-	c := testcluster.Start(t, "--etcd-only", "--members", "1")
+	c := ownEtcd(t, "--members", "1")
 	other := c.Etcd(t)
 	ctx := t.Context()
 	for _, do := range []func() error{

@@ -18,8 +18,7 @@ import (
 // TestEtcdWrites creates, edits and deletes keys and revokes a lease on a real etcd cluster with three members and
 // mTLS, and checks every effect with another client.
 func TestEtcdWrites(t *testing.T) {
-	t.Parallel()
-	c := testcluster.Start(t, "--etcd-only", "--members", "3")
+	c := healthyEtcd.Use(t, testcluster.Alone)
 	cli, r, auditor := c.Etcd(t), testsandbox.NewRunner(t, etcdOptions(t, c)), testsandbox.NewRunner(t, readOnly(etcdOptions(t, c)))
 	const absent = "0"
 	keyTarget := func(key string) actions.Target {

@@ -9,7 +9,7 @@ import (
 
 // TestProofRandomFields repeats the test with further seeds, which give each field other values.
 func TestProofRandomFields(t *testing.T) {
-	s := startSandbox(t)
+	s := ownSample(t)
 
 	for seed := uint64(1); seed <= 3; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { testRandomFields(t, s, seed, 2) })

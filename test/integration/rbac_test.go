@@ -19,6 +19,7 @@ import (
 
 	"fathom/analysis/rbac"
 	"fathom/cluster"
+	"fathom/internal/testutil/testcluster"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testsandbox"
 	"fathom/ui/pane"
@@ -29,9 +30,8 @@ import (
 // TestRBAC compares the answers of :can-i and :who-can with those of SubjectAccessReviews. All questions are typed. Most are answered
 // from one reading of the roles and bindings, and some are printed by the views, which read everything again.
 func TestRBAC(t *testing.T) {
-	t.Parallel()
 	const questions, printEvery = 5000, 50
-	s := startSandbox(t, "--members", "1", "--nodes", "1", "--zones", "1", "--seed", "none")
+	s := use(t, withoutSample, testcluster.First)
 	g := generator{rand.New(rand.NewPCG(25, 4))}
 	g.policy(t, s)
 

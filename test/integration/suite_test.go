@@ -1,10 +1,11 @@
 // Package integration tests fathom's packages, by their exported names, on real control planes and etcd clusters.
 //
-// Each top-level test has a sandbox of its own and runs beside the others. The parts of a test share its sandbox, and each can run alone.
+// Top-level tests run beside each other, on a sandbox of this file or one of their own. Each test and each of its parts can run alone.
 package integration
 
 import (
 	"context"
+	"os"
 	"strings"
 	"sync"
 	"testing"
@@ -21,11 +22,20 @@ import (
 	"fathom/internal/testutil/testsandbox"
 )
 
+func TestMain(m *testing.M) { os.Exit(testcluster.RunTests(m)) }
+
+// The shared sandboxes.
+var (
+	withoutSample = &testcluster.Sandbox{Args: []string{"--seed", "none", "--members", "1", "--nodes", "1", "--zones", "1"}, Rank: 1}
+	healthyEtcd   = &testcluster.Sandbox{Args: []string{"--etcd-only"}}
+	// Its tests kill, freeze and cut off members.
+	troubledEtcd = &testcluster.Sandbox{Args: []string{"--etcd-only"}, Rank: 1}
+)
+
 // TestControlPlane has the parts that leave the control plane running. Those that look at all of the sample workloads come first, then
 // those that change something in a namespace of their own.
 func TestControlPlane(t *testing.T) {
-	t.Parallel()
-	s := startSandbox(t)
+	s := ownSample(t)
 	s.sideBySide(t, parts{
 		"Doctor": testDoctor, "Viewer": testViewer, "ReadOnly": testReadOnly,
 		"TypedKinds": testTypedKinds, "Tables": testTables, "Pictures": testPictures, "Logs": testLogs, "EveryStoredKind": testEveryStoredKind,
@@ -47,8 +57,7 @@ func TestControlPlane(t *testing.T) {
 
 // TestDisruptions has the parts that need a control plane to themselves.
 func TestDisruptions(t *testing.T) {
-	t.Parallel()
-	s := startSandbox(t, "--encrypt")
+	s := ownSample(t, "--encrypt", "--members", "1")
 	t.Run("Stored", func(t *testing.T) { testStored(t, s) })
 	t.Run("DiffWithEtcd", func(t *testing.T) { testDiffWithEtcd(t, s) })
 	t.Run("Drain", func(t *testing.T) { testDrain(t, s) }) // pods of others would land on its nodes
@@ -61,10 +70,23 @@ type sandbox struct {
 	kube kubernetes.Interface
 }
 
-func startSandbox(t *testing.T, args ...string) *sandbox {
+func use(t *testing.T, s *testcluster.Sandbox, access testcluster.Access) *sandbox {
 	t.Helper()
-	c := testcluster.Start(t, append(args, "--steady")...)
+	c := s.Use(t, access)
 	return &sandbox{c, kubernetes.NewForConfigOrDie(testsandbox.Config(t, c))}
+}
+
+// ownSample returns a new control plane with the sample workloads. Their tests take longest, so they begin first.
+func ownSample(t *testing.T, args ...string) *sandbox {
+	t.Helper()
+	return use(t, &testcluster.Sandbox{Args: append(args, "--steady"), Rank: 2}, testcluster.Last)
+}
+
+// ownEtcd returns a new etcd cluster.
+func ownEtcd(t *testing.T, args ...string) *testcluster.Cluster {
+	t.Helper()
+	s := &testcluster.Sandbox{Args: append(args, "--etcd-only")}
+	return s.Use(t, testcluster.Last)
 }
 
 type parts map[string]func(*testing.T, *sandbox)

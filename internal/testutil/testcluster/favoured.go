@@ -13,9 +13,9 @@ const (
 	sandboxRoom = 4 << 30 // bytes
 )
 
-// LaunchFavoured is like [Launch] for a sandbox that must stay healthy beside compilers and other sandboxes. Where the machine
+// launchFavoured starts a sandbox that must stay healthy beside compilers and other sandboxes. Where the machine
 // allows it, etcd does not wait for the disk, and the servers get three times the CPU share of another session.
-func LaunchFavoured(t testing.TB, args ...string) (*Cluster, func() error) {
+func launchFavoured(t testing.TB, args []string) (*Cluster, func() error) {
 	t.Helper()
 
 	parent := ""

@@ -73,7 +73,7 @@ func root(t testing.TB) string {
 // test ends. If the machine cannot run it, the test is skipped with the reason.
 func Start(t testing.TB, args ...string) *Cluster {
 	t.Helper()
-	c, stop := Launch(t, args...)
+	c, stop := launchIn(t, "", args)
 	t.Cleanup(func() {
 		if err := stop(); err != nil {
 			t.Error(err)
@@ -82,12 +82,7 @@ func Start(t testing.TB, args ...string) *Cluster {
 	return c
 }
 
-// Launch is like Start for a sandbox that outlives the test. stop ends and removes it.
-func Launch(t testing.TB, args ...string) (c *Cluster, stop func() error) {
-	t.Helper()
-	return launchIn(t, "", args)
-}
-
+// launchIn starts a sandbox in a new directory below parent. stop ends and removes it.
 func launchIn(t testing.TB, parent string, args []string) (c *Cluster, stop func() error) {
 	t.Helper()
 	NeedSandbox(t)
