@@ -54,7 +54,7 @@ spec:
 	expect("rejected", []string{"text", "json", "markdown"}, "forecast", "-f", write(pod, next))
 
 	c.Kubectl(t, "apply", "-n", ns, "-f", write(release, relay, "", "", old))
-	c.Kubectl(t, "rollout", "status", "deploy/web", "-n", ns)
+	c.Settle(t, ns)
 
 	log := fmt.Sprintf("ERROR none of %s, %s and %s is accepted\n", old, next, relay)
 	file := write(release, relay, ", sandbox.example.io/behaviour: crash-loop", base64.StdEncoding.EncodeToString([]byte(log)), next)

@@ -43,6 +43,7 @@ func TestDelete(t *testing.T) {
 	c := sample(t)
 	ns, env := namespace(t, c), c.Env(t)
 	c.Kubectl(t, "create", "deployment", "web", "-n", ns, "--image=web:1", "--replicas=2")
+	c.Settle(t, ns)
 	term := testcluster.Open(t, 100, 30, env, "-c 'pods "+ns+"'")
 	s := term.WaitUntil("two running pods", func(s string) bool { return strings.Count(s, "Running") >= 2 && strings.Contains(s, "▸ web-") })
 	name := regexp.MustCompile(`▸ (web-[a-z0-9]+-[a-z0-9]+)`).FindStringSubmatch(s)[1]

@@ -22,6 +22,7 @@ func TestSetRequestsAndLimits(t *testing.T) {
 	c := sample(t)
 	ns := namespace(t, c)
 	c.Kubectl(t, "apply", "-f", writeRelease(t, ns, "web:1", ""))
+	c.Settle(t, ns)
 
 	hasResources := func(want string) {
 		t.Helper()
@@ -68,7 +69,6 @@ func TestDeleteFinishedPods(t *testing.T) {
 		testactions.Must(t, err)
 	}
 
-	c.Kubectl(t, "wait", "--for=create", "serviceaccount/default", "-n", ns)
 	for i := range many {
 		create(fmt.Sprintf("done-%d", i), corev1.PodSucceeded)
 	}

@@ -125,17 +125,13 @@ func TestDumpCommand(t *testing.T) {
 func dumpCanaries(t *testing.T, c *testcluster.Cluster, found *findings) {
 	env := c.Env(t)
 	file := filepath.Join(t.TempDir(), "dump.tar.gz")
-	c.Kubectl(t, "wait", "-n", "canary", "--for=condition=Ready", "pod/talker", "--timeout=2m")
+	c.Settle(t, "canary")
 
-	eventually(t, "a dump without differences", func() error { // controllers may still be at work
-		wantExit(t, env, 0, "Wrote", "dump", file, "--force", "--logs", "1000")
-
-		stdout, stderr, code := testcluster.Fathom(t, env, "diff", file)
-		if code != 0 || !strings.Contains(stderr, "masked values could not be compared") {
-			return fmt.Errorf("exit code %d: %s%s", code, stdout, stderr)
-		}
-		return nil
-	})
+	wantExit(t, env, 0, "Wrote", "dump", file, "--logs", "1000")
+	stdout, stderr, code := testcluster.Fathom(t, env, "diff", file)
+	if code != 0 || !strings.Contains(stderr, "masked values could not be compared") {
+		t.Errorf("diff exits with %d: %s%s", code, stdout, stderr)
+	}
 
 	for name, content := range filesOfDump(t, file) {
 		found.look("dump "+name, content)

@@ -20,6 +20,7 @@ func TestEditing(t *testing.T) {
 		{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"ui","namespace":"SPACE"},"data":{"mode":"light"}},
 		{"kind":"Secret","apiVersion":"v1","metadata":{"name":"db","namespace":"SPACE"},"stringData":{"password":"hunter2hunter2","user":"shop"}},
 		{"kind":"VirtualMachine","apiVersion":"kubevirt.example.io/v1","metadata":{"name":"vm","namespace":"SPACE","labels":{"size":"small"}},"spec":{"cpus":1,"memory":"1Gi"}}]}`, "SPACE", ns))
+	c.Settle(t, ns)
 	editor := filepath.Join(t.TempDir(), "editor")
 	script := `#!/bin/sh
 sed -i -e 's/image: web:1/image: web:2/' -e 's/mode: light/mode: dark/' -e 's/size: small/size: large/' "$1"

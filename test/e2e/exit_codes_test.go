@@ -18,9 +18,6 @@ func TestReleasedExitCodes(t *testing.T) {
 		wantExit(t, env, code, text, strings.Fields(words.Replace(line)+" --timeout 2m")...)
 	}
 
-	eventually(t, "the last object that controllers add", func() error {
-		return c.KubectlCommand("get", "-n", ns, "configmap/kube-root-ca.crt").Run()
-	})
 	want(0, "Wrote", "dump DUMP -n NS")
 	want(0, "", "diff DUMP now -n NS")
 

@@ -55,7 +55,7 @@ func checkForecasts(t *testing.T, apply ...string) {
 	ns, recorder := namespace(t, c), testcluster.NewRecorder(t, c)
 	c.Kubectl(t, "create", "rolebinding", "ci", "--clusterrole", "view", "--user", "ci", "-n", ns)
 	c.Kubectl(t, append(apply, "-n", ns, "-f", writeShop(t))...)
-	c.Kubectl(t, "rollout", "status", "deploy/web", "-n", ns)
+	c.Settle(t, ns)
 
 	c.Kubectl(t, "annotate", "deploy/web", "by=another", "-n", ns)
 
@@ -91,7 +91,7 @@ func TestForecastInConfirmations(t *testing.T) {
 	c := sample(t)
 	ns := namespace(t, c)
 	c.Kubectl(t, "apply", "--server-side", "--field-manager", "fathom", "-n", ns, "-f", writeShop(t))
-	c.Kubectl(t, "rollout", "status", "deploy/web", "-n", ns)
+	c.Settle(t, ns)
 
 	term := c.Open(t, 160, 50, "deployments -n "+ns)
 	term.WaitFor("1/1")

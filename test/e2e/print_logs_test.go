@@ -17,7 +17,7 @@ func TestPrintLogsAccountsForEveryContainer(t *testing.T) {
 	c.Kubectl(t, "-n", ns, "run", "web", "--image=web:1", "--labels=app=web")
 	c.Kubectl(t, "-n", ns, "run", "other", "--image=web:1")
 	c.Kubectl(t, "-n", ns, "run", "pending", "--image=web:1", "--labels=app=web", `--overrides={"spec":{"schedulerName":"none"}}`)
-	c.Kubectl(t, "-n", ns, "wait", "--for=condition=Ready", "pod/web", "pod/other", "--timeout=3m")
+	c.Settle(t, ns)
 	c.Kubectl(t, "-n", ns, "debug", "web", "--image=busybox", "--container=debugger")
 
 	eventually(t, "three lines", func() error {

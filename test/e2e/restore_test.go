@@ -61,10 +61,9 @@ func TestRestore(t *testing.T) {
 	c.Kubectl(t, "patch", "-n", "books", "secret/password", "-p", `{"metadata":{"ownerReferences":[{"apiVersion":"example.io/v1","kind":"Database","name":"main","controller":true,"uid":"`+owner()+`"}]}}`)
 	settle := func() {
 		apply("a bound claim", "wait", "-n", "books", "--for=jsonpath={.status.phase}=Bound", "pvc/data")
-		apply("a rollout", "wait", "-n", "books", "--for=condition=Available", "deploy/web")
+		c.Settle(t, "books")
 	}
 	settle()
-	apply("a finished job", "wait", "-n", "books", "--for=condition=Complete", "job/finished")
 	before := books(t, c)
 	fathom := func(code int, args ...string) string {
 		t.Helper()

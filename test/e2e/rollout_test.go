@@ -78,7 +78,7 @@ func TestIncidentToItsEnd(t *testing.T) {
 	ns, page := namespace(t, c), filepath.Join(t.TempDir(), "hand-over.md")
 
 	c.Kubectl(t, "apply", "--server-side", "--field-manager", "fathom", "-f", writeRelease(t, ns, "web:1", ""))
-	c.Kubectl(t, "rollout", "status", "deploy/web", "-n", ns)
+	c.Settle(t, ns)
 
 	term := c.Open(t, 200, 40, "faults -n "+ns)
 	term.WaitFor("No faults found")

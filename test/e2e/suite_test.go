@@ -84,10 +84,7 @@ func namespace(t *testing.T, c *testcluster.Cluster) string {
 	if _, err := core.Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the service account that pods need", func() error {
-		_, err := core.ServiceAccounts(name).Get(t.Context(), "default", metav1.GetOptions{})
-		return err
-	})
+	c.Settle(t, name)
 	return name
 }
 

@@ -189,7 +189,7 @@ func TestTasks(t *testing.T) {
 	c := sample(t)
 	own := namespace(t, c)
 	c.Apply(t, fmt.Sprintf(evictable, own))
-	c.Kubectl(t, "wait", "-n", own, "replicaset/evictable", "--for=jsonpath={.status.readyReplicas}=1", "--timeout=2m")
+	c.Settle(t, own)
 
 	dir := t.TempDir()
 	manifest := `{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"applied","namespace":"default"}}`

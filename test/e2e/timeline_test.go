@@ -55,7 +55,7 @@ func TestTimelineRevertsTheCauseOfAFault(t *testing.T) {
 
 	c.Kubectl(t, "apply", "-f", "testdata/timeline.yaml")
 	reportNewPod(t, c, corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.Now()}})
-	c.Kubectl(t, "rollout", "status", "-n", "store", "deploy/web")
+	c.Settle(t, "store")
 
 	if _, stderr, code := testcluster.Fathom(t, env, "snapshot", "save", filepath.Join(backups, "before.db")); code != 0 {
 		t.Fatalf("snapshot save exits with %d: %s", code, stderr)

@@ -33,6 +33,7 @@ func testDrain(t *testing.T, s *sandbox) {
 	_, err := core.Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: drainSpace}}, metav1.CreateOptions{})
 	must(t, err)
 	t.Cleanup(func() { must(t, core.Namespaces().Delete(context.Background(), drainSpace, metav1.DeleteOptions{})) })
+	s.Settle(t, drainSpace)
 	for app, replicas := range map[string]int32{"web": 3, "single": 1, "cache": 1, "big": 1} {
 		s.deploy(t, app, replicas)
 	}
@@ -42,7 +43,6 @@ func testDrain(t *testing.T, s *sandbox) {
 		must(t, err)
 	}
 	bare := podOf("bare")
-	s.Kubectl(t, "wait", "--for=create", "serviceaccount/default", "-n", drainSpace, "--timeout", patience.String())
 	_, err = core.Pods(drainSpace).Create(t.Context(), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "bare"}, Spec: bare.Spec}, metav1.CreateOptions{})
 	must(t, err)
 	s.awaitDrainSetUp(t)
@@ -133,12 +133,7 @@ func (s *sandbox) awaitDrainSetUp(t *testing.T) {
 		return len(s.podsOf(t, "drain-1", true)) == 7 && len(s.daemons(t)) == 2
 	})
 
-	for name, healthy := range map[string]int32{"web": 3, "single": 1} {
-		eventually(t, "the status of PDB "+name, func(ctx context.Context) bool {
-			pdb, err := s.kube.PolicyV1().PodDisruptionBudgets(drainSpace).Get(ctx, name, metav1.GetOptions{})
-			return err == nil && pdb.Status.CurrentHealthy == healthy
-		})
-	}
+	s.Settle(t, drainSpace)
 
 	for _, name := range []string{"drain-2", "drain-3"} {
 		eventually(t, name+" without a new node's not-ready taint", func(ctx context.Context) bool {

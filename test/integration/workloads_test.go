@@ -24,10 +24,7 @@ import (
 func (s *sandbox) deployment(t *testing.T) actions.Target {
 	t.Helper()
 	d := s.create(t, s.namespace(t))
-	eventually(t, "two ready pods", func(ctx context.Context) bool {
-		got, err := s.kube.AppsV1().Deployments(d.Namespace).Get(ctx, d.Name, metav1.GetOptions{})
-		return err == nil && got.Status.ReadyReplicas == 2
-	})
+	s.Settle(t, d.Namespace)
 	return d
 }
 
@@ -118,21 +115,11 @@ func testWorkloads(t *testing.T, s *sandbox) {
 	}
 }
 
-// actSettled first waits until the controllers have processed the last change of a deployment, so that they do not
-// write to it between the action's read and write. If that happens anyway, the outcome is a conflict, and actSettled
-// confirms again, as a user would.
-func (s *sandbox) actSettled(t *testing.T, r *testactions.Rig, id, input string, d actions.Target) (o actions.Outcome) {
+// actSettled first waits for the controllers, so that they do not write to a deployment between the action's read and write.
+func (s *sandbox) actSettled(t *testing.T, r *testactions.Rig, id, input string, d actions.Target) actions.Outcome {
 	t.Helper()
-	eventually(t, id+" without a conflict", func(ctx context.Context) bool {
-		got, err := s.kube.AppsV1().Deployments(d.Namespace).Get(ctx, d.Name, metav1.GetOptions{})
-		must(t, err)
-		if st := got.Status; st.ObservedGeneration < got.Generation || st.Replicas != *got.Spec.Replicas || st.ReadyReplicas != *got.Spec.Replicas {
-			return false
-		}
-		o = r.Act(id, input, d)
-		return o.Status != actions.Conflict
-	})
-	return o
+	s.Settle(t, d.Namespace)
+	return r.Act(id, input, d)
 }
 
 // pod returns a pod of a deployment that is not being deleted.
