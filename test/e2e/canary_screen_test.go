@@ -249,8 +249,22 @@ func prompt(s *pty.Screen) bool { _, h := s.Size(); return strings.HasPrefix(s.R
 // title is that of the pane: it is the only one.
 func title(s *pty.Screen) string { return s.Row(1) }
 
-// command opens a view. It asks again if a dialog has opened late and taken the keys, or if a server did not answer in time.
+// command opens a view.
 func (x *screen) command(line string, see ...string) {
+	x.Helper()
+	x.at(":" + line)
+	x.send(":")
+	x.wait("the command line", prompt)
+	x.send(line + "\r")
+	x.wait(fmt.Sprintf("%q", see), func(s *pty.Screen) bool { return showsView(s, see) })
+}
+
+func showsView(s *pty.Screen, texts []string) bool {
+	return !s.Synchronized && !prompt(s) && !slices.ContainsFunc(texts, func(text string) bool { return !s.Contains(text) })
+}
+
+// commandAfterAnyKey is like command when an earlier key may still open a dialog, which would take the line.
+func (x *screen) commandAfterAnyKey(line string, see ...string) {
 	x.Helper()
 	x.at(":" + line)
 	eventually(x, "the view "+line, func() error {
@@ -260,9 +274,7 @@ func (x *screen) command(line string, see ...string) {
 			return err
 		}
 		x.send(line + "\r")
-		_, err := x.term.Wait(20*time.Second, fmt.Sprintf("%q", see), func(s *pty.Screen) bool {
-			return !s.Synchronized && !prompt(s) && !slices.ContainsFunc(see, func(text string) bool { return !s.Contains(text) })
-		})
+		_, err := x.term.Wait(20*time.Second, fmt.Sprintf("%q", see), func(s *pty.Screen) bool { return showsView(s, see) })
 		return err
 	})
 }

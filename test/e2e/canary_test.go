@@ -248,7 +248,7 @@ func (x *screen) everyKey(half int) {
 			continue
 		}
 		for _, key := range b.Keys {
-			x.command(place, "─ ")
+			x.commandAfterAnyKey(place, "─ ")
 			x.settle()
 			x.at(fmt.Sprintf("key %s in %s", key, place))
 			x.send(pty.Key(key))
@@ -260,7 +260,7 @@ func (x *screen) everyKey(half int) {
 
 			// Esc does not undo a step into the past that has completed.
 			if id := string(b.Intent); strings.HasPrefix(id, "global.time-") || strings.HasPrefix(id, "global.change-") {
-				x.command("at now")
+				x.commandAfterAnyKey("at now")
 				x.wait("the present", func(s *pty.Screen) bool { return !strings.Contains(s.Row(0), "PAST") })
 			}
 		}

@@ -44,7 +44,8 @@ func TestKeysConflict(t *testing.T) {
 	h.holds(t, "/race/a", typed[1], 0)
 
 	term.WaitUntil("the end of the dialog", func(s string) bool { return !strings.Contains(s, "Write key") })
-	until(term, "the other key", func() { term.Keys("Down") }, regexp.MustCompile(`▸ +b\b`).MatchString)
+	term.Keys("Down")
+	term.WaitFor("▸   b")
 	term.Type("e")
 	term.WaitFor(testcluster.AsksYes, "42")
 	h.put(t, "/race/b", "{\n  \"size\": 1,\n  \"dark\": true\n}\n")

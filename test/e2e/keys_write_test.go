@@ -100,7 +100,9 @@ func TestKeysPutEditDelete(t *testing.T) {
 
 	// Under a lease, which stays; in the dialog's line.
 	h.put(t, "/app/second", "two", clientv3.WithLease(lease.ID))
-	until(term, "the cursor on the key", func() { term.Keys("G") }, func(s string) bool { return strings.Contains(s, "▸   second") })
+	term.WaitUntil("the row of the new key", regexp.MustCompile(`(?m)^│[▸ ]   second`).MatchString)
+	term.Keys("G")
+	term.WaitFor("▸   second")
 	term.Type("e")
 	term.WaitFor("Write key", "two", "Enter: continue")
 	term.Keys("BSpace")

@@ -143,30 +143,16 @@ func onHighest(title string) func(*pty.Screen) bool {
 	}
 }
 
-// on presses the keys, and waits for what they lead to. If the server is too busy for a question, it does what a user would: it asks again.
+// on presses the keys, and waits for what they lead to.
 func (p press) on(term *pty.Terminal) error {
-	late := func(s *pty.Screen) bool { return s.Contains("Cannot continue") && s.Contains("deadline") }
-	for attempt := 1; ; attempt++ {
-		for _, k := range typed(p.keys) {
-			if err := term.Send(k); err != nil {
-				return err
-			}
-		}
-		again := false
-		_, err := term.Wait(testcluster.Patience, strings.Join(p.see, ", "), func(s *pty.Screen) bool {
-			again = attempt < 3 && late(s)
-			return again || !slices.ContainsFunc(p.see, func(text string) bool { return !s.Contains(text) })
-		})
-		if err == nil && again {
-			err = term.Send(pty.Key("esc"))
-		}
-		if err == nil && again {
-			_, err = term.Wait(testcluster.Patience, "the question to close", func(s *pty.Screen) bool { return !late(s) })
-		}
-		if err != nil || !again {
+	for _, k := range typed(p.keys) {
+		if err := term.Send(k); err != nil {
 			return err
 		}
 	}
+
+	_, err := term.WaitText(testcluster.Patience, p.see...)
+	return err
 }
 
 // evictable gives the first node a pod to drain. Whether the scheduler puts CoreDNS there is a matter of chance.

@@ -50,7 +50,8 @@ func damage(s string, h int) error {
 	return nil
 }
 
-// until presses keys again until the screen shows something. Pressing them once too often must do no harm.
+// until presses keys again until the screen shows something. It is only for keys that fathom ignores without showing for how long:
+// in a dialog after a wrong answer, and Tab before its completions are read. Pressing them once too often must do no harm.
 func until(term *testcluster.Terminal, what string, press func(), ok func(s string) bool) {
 	var last time.Time
 	term.WaitUntil(what, func(s string) bool {

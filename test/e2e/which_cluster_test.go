@@ -75,14 +75,7 @@ func TestWhichCluster(t *testing.T) {
 	// The etcd of production, under the name of staging.
 	term = open("staging", staging.URL, "")
 	firstLine(term, "the first line to say whose etcd it is", `staging.*(etcd [0-9a-f]+ belongs to production|production's etcd)`)
-	for range 3 { // on a busy machine, etcd may not answer in time, and then there is no question
-		term.Keys("C-d")
-		if s := term.WaitUntil("a question or a refusal", regexp.MustCompile("another cluster|linearizable").MatchString); !strings.Contains(s, "linearizable") {
-			break
-		}
-		term.Keys("Escape")
-		term.WaitGone("Delete key")
-	}
+	term.Keys("C-d")
 	s := term.WaitFor("Delete key", "belongs to production, not", "another cluster")
 	if strings.Contains(s, "etcd of cluster staging") {
 		t.Errorf("the dialog calls it staging's:\n%s", s)
