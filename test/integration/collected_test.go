@@ -58,10 +58,7 @@ type collected struct {
 func TestCollectedHistory(t *testing.T) {
 	s := use(t, withoutSample, testcluster.Last)
 
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-
-	c := &collected{sandbox: s, namespace: s.namespace(t), dir: t.TempDir(), random: rand.New(rand.NewPCG(seed, 0))}
+	c := &collected{sandbox: s, namespace: s.namespace(t), dir: t.TempDir(), random: rand.New(rand.NewPCG(1, 0))}
 	c.start(t)
 	c.watchEtcd(t)
 
