@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"golang.org/x/sync/errgroup"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
@@ -36,9 +37,16 @@ func testLosses(t *testing.T, s *sandbox) {
 	var cases map[string]lossCase
 	must(t, yaml.UnmarshalStrict(text, &cases))
 
+	// Cases mostly wait for controllers, but all at once would starve the API server.
+	var running errgroup.Group
+	running.SetLimit(4)
 	for name, c := range cases {
-		t.Run(name, func(t *testing.T) { c.run(newTenant(t, s)) })
+		running.Go(func() error {
+			t.Run(name, func(t *testing.T) { c.run(newTenant(t, s)) })
+			return nil
+		})
 	}
+	must(t, running.Wait())
 }
 
 // attempt is an action that is ready for its confirmation, or the reason why there is none.

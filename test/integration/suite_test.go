@@ -45,14 +45,20 @@ func TestControlPlane(t *testing.T) {
 		"Forward": testForward, "Copy": testCopy, "LogsOfARollout": testLogsOfARollout, "InterruptedRestores": testInterruptedRestores,
 		"Undo": func(t *testing.T, s *sandbox) { testsandbox.UndoManyKinds(t, s.Cluster, 1) },
 	})
+	t.Run("Members", func(t *testing.T) { testMembersBelowKubernetes(t, s) }) // requests time out while the leader changes
+}
+
+// TestSafetyCheck compares confirmations with what the controllers then delete. It takes longest, so it begins first.
+func TestSafetyCheck(t *testing.T) {
+	s := ownForSafetyCheck(t)
+	s.sideBySide(t, parts{"RandomRemovals": testRandomRemovals, "RoutineChanges": testRoutineChanges})
+	// Each CRD that these add is one more kind for later confirmations to read.
 	s.sideBySide(t, parts{
 		"Losses": testLosses, "LossAfterConfirmation": testLossAfterConfirmation, "RandomReverts": testRandomReverts,
 		"RestoreOfPrunedField": testRestoreOfPrunedField, "LossesOfOneFile": testLossesOfOneFile,
 	})
-	s.sideBySide(t, parts{"RandomRemovals": testRandomRemovals, "RoutineChanges": testRoutineChanges})
 	// Its DaemonSets may put pods on the nodes of others.
 	t.Run("RandomFields", func(t *testing.T) { testRandomFields(t, s, 0, 1) })
-	t.Run("Members", func(t *testing.T) { testMembersBelowKubernetes(t, s) }) // requests time out while the leader changes
 }
 
 // TestDisruptions has the parts that need a control plane to themselves.
@@ -76,10 +82,16 @@ func use(t *testing.T, s *testcluster.Sandbox, access testcluster.Access) *sandb
 	return &sandbox{c, kubernetes.NewForConfigOrDie(testsandbox.Config(t, c))}
 }
 
-// ownSample returns a new control plane with the sample workloads. Their tests take longest, so they begin first.
+// ownSample returns a new control plane with the sample workloads.
 func ownSample(t *testing.T, args ...string) *sandbox {
 	t.Helper()
 	return use(t, &testcluster.Sandbox{Args: append(args, "--steady"), Rank: 2}, testcluster.Last)
+}
+
+// ownForSafetyCheck has one member and no sample: its tests write much, and add nodes on which the sample's DaemonSets would start pods.
+func ownForSafetyCheck(t *testing.T) *sandbox {
+	t.Helper()
+	return use(t, &testcluster.Sandbox{Args: []string{"--seed", "none", "--members", "1", "--nodes", "4"}, Rank: 3}, testcluster.Last)
 }
 
 // ownEtcd returns a new etcd cluster.
