@@ -2,7 +2,6 @@ package integration
 
 import (
 	"errors"
-	"fmt"
 	"maps"
 	"math/rand/v2"
 	"regexp"
@@ -19,29 +18,21 @@ import (
 
 // Random deletions, evictions, restarts and scale-downs are made under the real controllers. Apart from a controller's
 // own pods and revisions, whatever disappears was named or counted, and no Secret or lasting PVC goes after a plain y.
-func testRandomRemovals(t *testing.T, s *sandbox) {
-	seeds := parts{}
+func testRandomRemovals(t *testing.T, s *sandbox, seed uint64) {
+	random := rand.New(rand.NewPCG(seed, 2))
+	destructive := 0
 
-	for seed := range uint64(3) {
-		seeds[fmt.Sprint(seed)] = func(t *testing.T, s *sandbox) {
-			random := rand.New(rand.NewPCG(seed, 2))
-			destructive := 0
-
-			for _, removal := range removals {
-				w := &removalWorld{revertWorld: revertWorld{tenant: newTenant(t, s), random: random}, sandbox: s}
-				if w.remove(removal) {
-					destructive++
-				}
-			}
-
-			t.Logf("%d of %d changes destroyed data", destructive, len(removals))
-			if destructive == 0 || destructive == len(removals) {
-				t.Error("the seed does not cover both kinds of change")
-			}
+	for _, removal := range removals {
+		w := &removalWorld{revertWorld: revertWorld{tenant: newTenant(t, s), random: random}, sandbox: s}
+		if w.remove(removal) {
+			destructive++
 		}
 	}
 
-	s.sideBySide(t, seeds)
+	t.Logf("%d of %d changes destroyed data", destructive, len(removals))
+	if destructive == 0 || destructive == len(removals) {
+		t.Error("the seed does not cover both kinds of change")
+	}
 }
 
 // removal is an action on a random object of some kinds.

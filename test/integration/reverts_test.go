@@ -13,29 +13,22 @@ import (
 
 // Random changes are made and reverted under the real controllers. Whatever disappears was named by the confirmation,
 // and a revert after which nothing disappears had no warning.
-func testRandomReverts(t *testing.T, s *sandbox) {
+func testRandomReverts(t *testing.T, s *sandbox, seed uint64) {
 	const rounds = 25
 
-	seeds := parts{}
-	for seed := range uint64(3) {
-		seeds[fmt.Sprint(seed)] = func(t *testing.T, s *sandbox) {
-			w := &revertWorld{tenant: newTenant(t, s), random: rand.New(rand.NewPCG(seed, 1))}
+	w := &revertWorld{tenant: newTenant(t, s), random: rand.New(rand.NewPCG(seed, 1))}
 
-			destructive := 0
-			for range rounds {
-				if w.changeAndRevert() {
-					destructive++
-				}
-			}
-
-			t.Logf("%d of %d reverts deleted objects", destructive, rounds)
-			if destructive == 0 || destructive == rounds {
-				t.Error("the seed does not cover both kinds of revert")
-			}
+	destructive := 0
+	for range rounds {
+		if w.changeAndRevert() {
+			destructive++
 		}
 	}
 
-	s.sideBySide(t, seeds)
+	t.Logf("%d of %d reverts deleted objects", destructive, rounds)
+	if destructive == 0 || destructive == rounds {
+		t.Error("the seed does not cover both kinds of revert")
+	}
 }
 
 type revertWorld struct {

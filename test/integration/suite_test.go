@@ -5,6 +5,7 @@ package integration
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"strings"
 	"sync"
@@ -51,10 +52,10 @@ func TestControlPlane(t *testing.T) {
 // TestSafetyCheck compares confirmations with what the controllers then delete. It takes longest, so it begins first.
 func TestSafetyCheck(t *testing.T) {
 	s := ownForSafetyCheck(t)
-	s.sideBySide(t, parts{"RandomRemovals": testRandomRemovals, "RoutineChanges": testRoutineChanges})
+	s.sideBySide(t, parts{"RandomRemovals": withSeeds(testRandomRemovals, 0), "RoutineChanges": testRoutineChanges})
 	// Each CRD that these add is one more kind for later confirmations to read.
 	s.sideBySide(t, parts{
-		"Losses": testLosses, "LossAfterConfirmation": testLossAfterConfirmation, "RandomReverts": testRandomReverts,
+		"Losses": testLosses, "LossAfterConfirmation": testLossAfterConfirmation, "RandomReverts": withSeeds(testRandomReverts, 0),
 		"RestoreOfPrunedField": testRestoreOfPrunedField, "LossesOfOneFile": testLossesOfOneFile,
 	})
 	// Its DaemonSets may put pods on the nodes of others.
@@ -110,6 +111,16 @@ func (s *sandbox) sideBySide(t *testing.T, all parts) {
 		wg.Go(func() { t.Run(name, func(t *testing.T) { part(t, s) }) })
 	}
 	wg.Wait()
+}
+
+// withSeeds returns a part that runs a random test with each seed, side by side.
+func withSeeds(test func(*testing.T, *sandbox, uint64), seeds ...uint64) func(*testing.T, *sandbox) {
+	all := parts{}
+	for _, seed := range seeds {
+		all[fmt.Sprint(seed)] = func(t *testing.T, s *sandbox) { test(t, s, seed) }
+	}
+
+	return func(t *testing.T, s *sandbox) { s.sideBySide(t, all) }
 }
 
 // options reach the sandbox as its admin.
