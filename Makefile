@@ -143,7 +143,7 @@ race-all: bin/fathom
 # One package after the other, each with two sandboxes at once.
 .PHONY: sandbox-suite
 sandbox-suite: build bin/etcdctl bin/etcdutl
-	FATHOM_SANDBOX_TEST=1 $(TEST) -count 1 -p 1 -parallel 2 $(SANDBOXED)
+	$(LARGE_HEAP) FATHOM_SANDBOX_TEST=1 $(TEST) -count 1 -p 1 -parallel 2 $(SANDBOXED)
 	cd cmd/sandbox && FATHOM_SANDBOX_TEST=1 $(TEST) -count 1 ./...
 
 # A proof that needs something this machine does not have is skipped, and says what is missing and how to get it.
