@@ -25,6 +25,7 @@ type input struct {
 	// holdsUntil is zero for a delay that is not in effect. Later keys are not held: the user has seen that the screen is not ready.
 	holdsUntil [delays]time.Time
 	focused    pane.Pane // whose delays these are
+	hasMoved   bool      // it is not the first view, which no key has asked for
 
 	last request
 

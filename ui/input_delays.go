@@ -62,6 +62,7 @@ func isLoading(p pane.Pane) bool {
 func (m *Model) noteDelays() {
 	in, now := &m.input, m.o.Now()
 	if in.focused != m.pane() {
+		in.hasMoved = in.focused != nil
 		in.focused = m.pane()
 		in.holdsUntil[forQuery], in.holdsUntil[forRows] = time.Time{}, time.Time{}
 	}
@@ -122,7 +123,8 @@ func (m *Model) affects(d delay, k keystroke) bool {
 
 	switch d {
 	case forRows:
-		return b.Scope != keymap.Global || slices.Contains(keysOnSelection, b.Intent)
+		needsSelection := m.input.hasMoved && slices.Contains(keysOnSelection, b.Intent)
+		return b.Scope != keymap.Global || needsSelection
 	case forDiscovery:
 		return b.Intent != commandIntent
 	case forSource:

@@ -213,3 +213,13 @@ func TestTitleSaysWhenTheScreenIsIdle(t *testing.T) {
 		t.Errorf("the title is %q after another key", s.title())
 	}
 }
+
+// In an outage, the first view has no rows for seconds.
+func TestHelpDoesNotWaitForTheFirstView(t *testing.T) {
+	s, _ := openLoading(t)
+
+	s.press("?")
+	if s.overlay == nil {
+		t.Error("the help has not opened")
+	}
+}

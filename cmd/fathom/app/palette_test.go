@@ -108,6 +108,7 @@ func TestPaletteLeadsToOtherViews(t *testing.T) {
 	m.Update(enter)
 	mustShow(t, m, "─ nodes", "select a row and press r")
 
+	m = screenOf(t, c, 80, "pods")
 	searchPalette(m, "who-can")
 	m.Update(enter)
 	mustShow(t, m, "\n:who-can get")
