@@ -118,6 +118,12 @@ func TestUnreachableContext(t *testing.T) {
 		t.Fatal(err)
 	}
 	enter()
+	_, err = x.Wait(time.Minute, "the second failure", func(s *pty.Screen) bool {
+		return s.Contains("cannot switch to context dead") && !s.Contains("connection refused")
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
 	see("cannot switch to context dead", "kubeconfig", "CONTEXT")
 	if err := x.Send("q"); err != nil {
 		t.Fatal(err)
