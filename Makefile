@@ -111,9 +111,12 @@ demo-sample: build
 	@.ci/demo-sample
 	$(TEST) ./cmd/fathom/demo
 
+# Some packages mostly wait for child processes and timeouts, so one more runs than there are cores.
+PACKAGES_AT_ONCE = -p $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
+
 .PHONY: test
 test: bin/fathom
-	@$(LARGE_HEAP) $(TEST) -skip $(SWEEP_TESTS) $(UNIT_PACKAGES)
+	@$(LARGE_HEAP) $(TEST) $(PACKAGES_AT_ONCE) -skip $(SWEEP_TESTS) $(UNIT_PACKAGES)
 	@$(TEST) -count 1 -skip $(SWEEP_TESTS) $(filter-out $(NOT_IN_TEST),$(UNCACHED))
 	@echo 'Not run: make sweeps, make race and make sandbox-suite. make test-all includes them.'
 
