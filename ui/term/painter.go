@@ -118,6 +118,9 @@ func (p *Painter) Frame(paint func(*uv.RenderBuffer) (f Frame, scrolled bool)) [
 	_ = p.scr.Flush()
 	show, hide := f.Cursor && !p.last.Cursor, !f.Cursor && p.last.Cursor
 	body := p.buf.Bytes()
+	if scrolled {
+		body = withoutMargins(body, p.h)
+	}
 	if len(body) == 0 && !show && !hide {
 		p.last = f
 		return nil
@@ -157,4 +160,10 @@ func (p *Painter) ask(column int) string {
 		s = ansi.ResetModeTextCursorEnable + s + p.buf.String() + ansi.SetModeTextCursorEnable
 	}
 	return s
+}
+
+// withoutMargins makes a frame reset the scrolling region, where the renderer sets it to the frame's own h rows. If the
+// terminal grows while the frame is on its way, that region would remain, and scroll whenever the cursor moves below it.
+func withoutMargins(frame []byte, h int) []byte {
+	return bytes.ReplaceAll(frame, []byte(ansi.SetTopBottomMargins(1, h)), []byte("\x1b[r"))
 }

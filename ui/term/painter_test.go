@@ -1,12 +1,14 @@
 package term
 
 import (
+	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"strings"
 	"testing"
 
 	uv "github.com/charmbracelet/ultraviolet"
+	"github.com/charmbracelet/x/ansi"
 
 	"fathom/internal/safe"
 	"fathom/internal/testutil/pty"
@@ -87,6 +89,44 @@ func TestTerminalMatchesCanvas(t *testing.T) {
 					}
 				}
 			})
+		}
+	}
+}
+
+func TestScrolledFrameThatArrivesAfterAResize(t *testing.T) {
+	th, canvas, paint, screen := theme.New(theme.Options{}), draw.NewCanvas(60, 20), NewPainter(true), pty.NewScreen(60, 20)
+	screen.Write(paint.Enter(60, 20, false))
+
+	// The first and the last two rows stay, so the others scroll within a region.
+	frame := func(h, top int) []byte {
+		canvas.Resize(60, h)
+		canvas.Area().Text(0, 0, 0, safe.Lit("header"))
+		for y := 1; y < h-2; y++ {
+			canvas.Area().Text(0, y, 0, safe.String(strings.Repeat(fmt.Sprintf("row %d ", top+y), 5)))
+		}
+		canvas.Area().Text(0, h-2, 0, safe.Lit("border"))
+		canvas.Area().Text(0, h-1, 0, safe.Lit("footer"))
+
+		return paint.Frame(func(b *uv.RenderBuffer) (Frame, bool) {
+			_, scrolled := canvas.Paint(b, th, 0)
+			return Frame{}, scrolled
+		})
+	}
+
+	screen.Write(frame(20, 0))
+	late := frame(20, 3)
+	if !bytes.Contains(late, []byte(ansi.SetTopBottomMargins(2, 18))) {
+		t.Fatalf("the frame does not scroll a region: %q", late)
+	}
+
+	screen.Resize(60, 30)
+	screen.Write(late)
+	paint.resize(60, 30)
+	screen.Write(frame(30, 3))
+
+	for y, want := range strings.Split(canvas.Plain(), "\n")[:30] {
+		if got := screen.Row(y); strings.TrimSpace(got) != strings.TrimSpace(want) {
+			t.Fatalf("row %d is %q, want %q", y, got, want)
 		}
 	}
 }
