@@ -47,7 +47,7 @@ func Open(o Options) (*Cluster, error) {
 func (c *Cluster) openKube() error {
 	k, err := loadKube(c.opt)
 	if err == nil {
-		k.config.Dial = c.dial
+		k.config.Dial = dialAndRecognize(c.opt.dialer(5*time.Second), c.recognizer)
 		c.kube, err = newKube(k.config, c.guard, c.opt.Log)
 		if err != nil {
 			err = &kubeProblem{why: fmt.Sprintf("%s: %s", k.where(), mask.OneLine(err.Error())), fix: fixKube, explicit: k.explicit}
@@ -60,7 +60,7 @@ func (c *Cluster) openKube() error {
 			c.opt.OnOverride(k.identity.Override)
 		}
 		if c.kube.login != nil {
-			c.kube.login.Reload = func() (*rest.Config, error) { return c.reread(k.config.Host) }
+			c.kube.login.Reload = rereader(c.opt, k.identity.Context, k.config.Host)
 			c.kube.login.WatchKubeconfig(k.files)
 			c.kube.login.Gate = c.opt.Logins
 			c.kube.login.Context = k.identity.Context
@@ -75,22 +75,24 @@ func (c *Cluster) openKube() error {
 	return nil
 }
 
-// reread reads the configuration of our context again. It rejects credentials for another server, because they would be
-// sent to this one.
-func (c *Cluster) reread(server string) (*rest.Config, error) {
-	o := c.opt
+// rereader reads the configuration of a context again. It rejects credentials for another server, because they would be
+// sent to this one. Like [dialAndRecognize], it must not refer to the Cluster.
+func rereader(o Options, context, server string) func() (*rest.Config, error) {
 	o.Flags = copyFlags(o.Flags)
-	if name := c.identity.Context; name != "" {
-		o.Flags.Context = &name
+	if context != "" {
+		o.Flags.Context = &context
 	}
-	k, err := loadKube(o)
-	if err != nil {
-		return nil, err
+
+	return func() (*rest.Config, error) {
+		k, err := loadKube(o)
+		if err != nil {
+			return nil, err
+		}
+		if k.config.Host != server {
+			return nil, fmt.Errorf("%s now points to a different server", k.where())
+		}
+		return k.config, nil
 	}
-	if k.config.Host != server {
-		return nil, fmt.Errorf("%s now points to a different server", k.where())
-	}
-	return k.config, nil
 }
 
 // The parts that can be missing.

@@ -18,13 +18,16 @@ func (o Options) dialer(timeout time.Duration) dialFunc {
 	return (&net.Dialer{Timeout: timeout, KeepAlive: 15 * time.Second}).DialContext
 }
 
-// dial connects to the API server with the timeouts that watches need, and reports the new connection.
-func (c *Cluster) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	conn, err := c.opt.dialer(5*time.Second)(ctx, network, address)
-	if err == nil {
-		c.recognizer.again()
+// dialAndRecognize has the cluster's identity checked after every new connection. The dialer must not refer to the Cluster:
+// client-go's TLS cache holds it until the transport is garbage, so a closed Cluster would never be freed.
+func dialAndRecognize(dial dialFunc, z *recognizer) dialFunc {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dial(ctx, network, address)
+		if err == nil {
+			z.again()
+		}
+		return conn, err
 	}
-	return conn, err
 }
 
 // onConnection is a gRPC stats handler that is called after every new connection, and ignores all other events.
