@@ -12,6 +12,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/kube"
 	"fathom/cluster"
+	"fathom/internal/ownership"
 )
 
 // DebugPod returns the action that adds a debug container to a pod, as kubectl debug does. A shell is its main process. It sees the
@@ -119,7 +120,7 @@ func addDebug(ctx context.Context, c *cluster.Cluster, r actions.Request, contai
 	if err != nil {
 		return e, err
 	}
-	if pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
+	if ownership.IsFinished(pod) {
 		return e, actions.Refuse("%s has terminated, so no debug container can be added.", r.Target)
 	}
 	e = corev1.EphemeralContainer{

@@ -24,6 +24,7 @@ import (
 	"fathom/cluster"
 	"fathom/cluster/typed"
 	"fathom/internal/nodetype"
+	"fathom/internal/ownership"
 	"fathom/internal/run"
 )
 
@@ -178,7 +179,7 @@ func starting(pod *corev1.Pod, name string) (waits string, err error) {
 	}
 	added := slices.ContainsFunc(pod.Spec.EphemeralContainers, func(e corev1.EphemeralContainer) bool { return e.Name == name })
 	switch {
-	case pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded:
+	case ownership.IsFinished(pod):
 		return "", actions.Settled(fmt.Errorf("the pod has terminated: %s", detail(string(pod.Status.Phase), pod.Status.Reason, pod.Status.Message)))
 	case pod.Status.Phase == corev1.PodPending && pod.Spec.NodeName == "":
 		waits = pod.Name + " is Pending: not scheduled yet"

@@ -24,6 +24,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/cluster/typed"
+	"fathom/internal/ownership"
 )
 
 // Target is the object to which a forward leads: a pod, a service, or a workload, which is anything with a selector and a
@@ -350,16 +351,12 @@ type part struct {
 
 func ofPod(o *corev1.Pod) []candidate {
 	c := candidate{pod: o.Name, created: o.CreationTimestamp.Time, ports: map[string]int32{}}
-	isReady := false
-	for _, cond := range o.Status.Conditions {
-		isReady = isReady || cond.Type == corev1.PodReady && cond.Status == corev1.ConditionTrue
+	if ownership.IsFinished(o) {
+		return nil
 	}
 	ending := o.DeletionTimestamp != nil
-	switch o.Status.Phase {
-	case corev1.PodSucceeded, corev1.PodFailed:
-		return nil
-	case corev1.PodRunning:
-		c.fitness = fit(isReady, ending)
+	if o.Status.Phase == corev1.PodRunning {
+		c.fitness = fit(ownership.IsReady(o), ending)
 	}
 	if c.fitness == unfit && ending {
 		return nil

@@ -16,6 +16,7 @@ import (
 	"fathom/actions/loss"
 	"fathom/analysis/schedule"
 	"fathom/internal/figure"
+	"fathom/internal/ownership"
 )
 
 // forecast is what a drain would do.
@@ -53,10 +54,10 @@ func newForecast(node *corev1.Node, pods []corev1.Pod) *forecast {
 		owner := metav1.GetControllerOf(p)
 		if loss.IsMirror(p) {
 			f.static++
-		} else if owner != nil && owner.Kind == "DaemonSet" && owner.APIVersion == "apps/v1" && !loss.Finished(p) {
+		} else if owner != nil && owner.Kind == "DaemonSet" && owner.APIVersion == "apps/v1" && !ownership.IsFinished(p) {
 			f.daemons++
 		} else {
-			f.leaving = append(f.leaving, &leaving{pod: p, local: !loss.Finished(p) && len(scratch(p)) > 0})
+			f.leaving = append(f.leaving, &leaving{pod: p, local: !ownership.IsFinished(p) && len(scratch(p)) > 0})
 		}
 	}
 	slices.SortFunc(f.leaving, func(a, b *leaving) int {
@@ -74,7 +75,7 @@ func (f *forecast) pods() (all []*corev1.Pod) {
 }
 
 // over reports whether the pod has finished.
-func (l *leaving) over() bool { return loss.Finished(l.pod) }
+func (l *leaving) over() bool { return ownership.IsFinished(l.pod) }
 
 // stuck reports whether the API server will refuse the eviction however long one waits, as it does with several budgets.
 func (l *leaving) stuck() bool { return len(l.budgets) > 1 }
@@ -104,7 +105,7 @@ func (f *forecast) ask(all []policyv1.PodDisruptionBudget) {
 			continue
 		}
 		for _, l := range f.leaving {
-			if l.pod.Namespace == b.Namespace && selector.Matches(labels.Set(l.pod.Labels)) && schedule.EvictionChecksBudgets(l.pod) {
+			if l.pod.Namespace == b.Namespace && selector.Matches(labels.Set(l.pod.Labels)) && ownership.EvictionChecksBudgets(l.pod) {
 				b.pods, l.budgets = append(b.pods, l), append(l.budgets, b.Name)
 			}
 		}
@@ -112,7 +113,7 @@ func (f *forecast) ask(all []policyv1.PodDisruptionBudget) {
 	}
 	for i := range f.budgets {
 		b := &f.budgets[i]
-		b.pods = slices.DeleteFunc(b.pods, func(l *leaving) bool { return l.stuck() || !schedule.EvictionUsesBudget(l.pod, b.PodDisruptionBudget) })
+		b.pods = slices.DeleteFunc(b.pods, func(l *leaving) bool { return l.stuck() || !ownership.EvictionUsesBudget(l.pod, b.PodDisruptionBudget) })
 		for _, l := range b.pods {
 			l.refused = b.Status.DisruptionsAllowed == 0
 		}

@@ -12,6 +12,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/ownership"
 	"fathom/keymap"
 )
 
@@ -78,12 +79,9 @@ func image(container map[string]any) string {
 
 // podSpec returns the specification of the pods that an object creates, or of the pod itself.
 func podSpec(o *unstructured.Unstructured) map[string]any {
-	path := []string{"spec", "template", "spec"}
-	switch o.GetKind() {
-	case "Pod":
-		path = path[:1]
-	case "CronJob":
-		path = []string{"spec", "jobTemplate", "spec", "template", "spec"}
+	path := append(ownership.TemplatePath(o.GetKind()), "spec")
+	if o.GetKind() == "Pod" {
+		path = []string{"spec"}
 	}
 	v, _, _ := unstructured.NestedFieldNoCopy(o.Object, path...)
 	spec, _ := v.(map[string]any)

@@ -12,6 +12,7 @@ import (
 	"fathom/actions/loss"
 	"fathom/cluster"
 	"fathom/cluster/typed"
+	"fathom/internal/ownership"
 	"fathom/keymap"
 )
 
@@ -65,7 +66,7 @@ func staying(ctx context.Context, c *cluster.Cluster, t actions.Target) string {
 	}
 	n, more := 0, ""
 	for i := range pods.Items {
-		if !loss.Finished(&pods.Items[i]) {
+		if !ownership.IsFinished(&pods.Items[i]) {
 			n++
 		}
 	}

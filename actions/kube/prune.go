@@ -17,6 +17,7 @@ import (
 	"fathom/cluster"
 	"fathom/cluster/typed"
 	"fathom/internal/figure"
+	"fathom/internal/ownership"
 )
 
 // PrunePods returns the action that deletes the targets from [FindFinishedPods]. Succeeded and Failed are terminal
@@ -71,7 +72,7 @@ func FindFinishedPods(ctx context.Context, c *cluster.Cluster, namespace string)
 
 	var pods []*corev1.Pod
 	err = cluster.Each(ctx, list, func(pod *corev1.Pod) {
-		if loss.Finished(pod) && pod.DeletionTimestamp == nil && !loss.IsMirror(pod) {
+		if ownership.IsFinished(pod) && pod.DeletionTimestamp == nil && !loss.IsMirror(pod) {
 			pods = append(pods, pod)
 		}
 	})

@@ -17,6 +17,7 @@ import (
 	"fathom/cluster"
 	"fathom/cluster/typed"
 	"fathom/internal/figure"
+	"fathom/internal/ownership"
 	"fathom/keymap"
 )
 
@@ -203,7 +204,7 @@ func previewTaints(ctx context.Context, c *cluster.Cluster, t actions.Target, be
 	var deleted, stay []string
 	for i := range pods {
 		p := &pods[i]
-		if loss.Finished(p) {
+		if ownership.IsFinished(p) {
 			continue
 		}
 		switch until, ends, comes := loss.Tolerance(p, added); {

@@ -18,6 +18,7 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/figure"
+	"fathom/internal/ownership"
 	"fathom/internal/rolling"
 )
 
@@ -95,7 +96,7 @@ func (s *Survey) checkPodAdoption(ctx context.Context, c Change) (Result, error)
 	}
 
 	kinds := []kind{statefulSetKind, daemonSetKind}
-	if !Finished(pod) { // the others only count active pods
+	if !ownership.IsFinished(pod) { // the others only count active pods
 		kinds = append(kinds, replicaSetKind, replicationKind, jobKind)
 	}
 
@@ -131,7 +132,7 @@ func (s *Survey) describeAdoptedMember(ctx context.Context, c Change, pod *corev
 	}
 
 	result := Result{ending: ending{pods: []*corev1.Pod{pod}}}
-	ordinal := ordinalOfPod(pod)
+	ordinal := ownership.Ordinal(pod)
 
 	if start, end := ordinals(set); start <= ordinal && ordinal < end {
 		result.add(warning(adopts + "Pod " + pod.Name + " will be deleted and replaced unless it has the current revision."))
@@ -192,7 +193,7 @@ func (s *Survey) checkAdoptedPods(ctx context.Context, c Change) (Result, error)
 		first := int(is.Spec.Ordinals.Start)
 
 		outdated = filter(pods, func(pod *corev1.Pod) bool {
-			outside := ordinalOfPod(pod) < first || ordinalOfPod(pod) >= first+is.Desired()
+			outside := ownership.Ordinal(pod) < first || ownership.Ordinal(pod) >= first+is.Desired()
 			removed := own == statefulSetKind && outside
 			replaced := !is.IsHeld() && !hasRevision(pod, revisions)
 
@@ -242,7 +243,7 @@ func (s *Survey) findClaimedPods(ctx context.Context, c Change) (pods []*corev1.
 	pods, err = s.podsIn(ctx, in)
 	pods = filter(pods, func(pod *corev1.Pod) bool {
 		claimed := isAdopted(pod) || c.controls(pod)
-		return claimed && own.selects(pod) && !Finished(pod) && pod.DeletionTimestamp == nil
+		return claimed && own.selects(pod) && !ownership.IsFinished(pod) && pod.DeletionTimestamp == nil
 	})
 
 	return pods, len(filter(pods, isAdopted)), err

@@ -13,6 +13,7 @@ import (
 	"fathom/actions"
 	"fathom/cluster/typed"
 	"fathom/internal/figure"
+	"fathom/internal/ownership"
 )
 
 // These rules are for a deletion that the user has asked for.
@@ -92,7 +93,7 @@ func describeReplacement(pod *corev1.Pod) string {
 		return "The pod has no controller and will not be re-created."
 	case owner.Kind == "StatefulSet":
 		return fmt.Sprintf("StatefulSet %s will re-create the pod with the same name.", owner.Name)
-	case Finished(pod) && (owner.Kind == "Job" || owner.Kind == "ReplicaSet"):
+	case ownership.IsFinished(pod) && (owner.Kind == "Job" || owner.Kind == "ReplicaSet"):
 		return fmt.Sprintf("The pod belongs to %s %s and has finished; its logs will also be deleted.", owner.Kind, owner.Name)
 	case owner.Kind == "Job":
 		return fmt.Sprintf("Job %s will count this as a failure, and create a replacement unless it has reached its backoffLimit.", owner.Name)
@@ -103,7 +104,7 @@ func describeReplacement(pod *corev1.Pod) string {
 
 // checkBudgets names the PDBs that cover a pod. Deleting ignores them; evicting does not.
 func (s *Survey) checkBudgets(ctx context.Context, c Change) (Result, error) {
-	if pod, ok := podOf(c); s.again || ok && Finished(pod) { // no PDB protects a finished pod
+	if pod, ok := podOf(c); s.again || ok && ownership.IsFinished(pod) { // no PDB protects a finished pod
 		return Result{}, nil
 	}
 

@@ -14,6 +14,7 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/figure"
+	"fathom/internal/ownership"
 )
 
 // ending is the pods that a change ends. Rules only find them; [Survey.describeEnding] says what ends with them.
@@ -200,7 +201,7 @@ func describeLocalData(e ending) Result {
 			case volume.Ephemeral != nil:
 				ephemeral.Insert(volume.Name)
 				claims[i]++
-			case volume.EmptyDir != nil && !Finished(pod): // the kubelet has removed those of a finished pod
+			case volume.EmptyDir != nil && !ownership.IsFinished(pod): // the kubelet has removed those of a finished pod
 				emptyDirs.Insert(volume.Name)
 			}
 		}

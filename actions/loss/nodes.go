@@ -14,6 +14,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster/typed"
+	"fathom/internal/ownership"
 )
 
 // These rules find the pods that may no longer stay on their node.
@@ -130,7 +131,7 @@ func (s *Survey) checkReadmission(ctx context.Context, c Change) (Result, error)
 	}
 
 	rejected := s.endPodsOn(ctx, c.Target, func(pod *corev1.Pod) bool {
-		return !Finished(pod) && !isDaemonPod(pod) && selectsNode(pod, was) && !selectsNode(pod, is)
+		return !ownership.IsFinished(pod) && !isDaemonPod(pod) && selectsNode(pod, was) && !selectsNode(pod, is)
 	}).ending.pods
 	if len(rejected) == 0 {
 		return Result{}, nil

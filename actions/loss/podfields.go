@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"fathom/actions"
+	"fathom/internal/ownership"
 )
 
 // These rules are for the few fields of a running pod that can change.
@@ -57,7 +58,7 @@ func endPod(pod *corev1.Pod, line string) Result {
 // checkPodDeadline finds a pod that its kubelet terminates. A deadline can only be shortened, so undo cannot remove it.
 func (s *Survey) checkPodDeadline(_ context.Context, c Change) (Result, error) {
 	pod, ok := podOf(c)
-	if !ok || Finished(pod) {
+	if !ok || ownership.IsFinished(pod) {
 		return Result{}, nil
 	}
 
@@ -88,7 +89,7 @@ func (s *Survey) checkPodIdentity(_ context.Context, c Change) (Result, error) {
 	switch {
 	case slices.ContainsFunc([]kind{statefulSetKind, daemonSetKind}, isOwner):
 		return endPod(pod, fmt.Sprintf("%s %s reads the pod's revision from this label, so Pod %s may be deleted as outdated.", owner.Kind, owner.Name, pod.Name)), nil
-	case isOwner(jobKind) && !Finished(pod):
+	case isOwner(jobKind) && !ownership.IsFinished(pod):
 		return endPod(pod, fmt.Sprintf("If the index is invalid or taken, Job %s will delete 1 pod: %s or the other with that index.", owner.Name, pod.Name)), nil
 	default:
 		return Result{}, nil

@@ -16,13 +16,14 @@ import (
 	"fathom/cluster"
 	"fathom/cluster/typed"
 	"fathom/internal/figure"
+	"fathom/internal/ownership"
 )
 
 // OfPods says what cannot be brought back if pods end, and what the user has to type to agree. Both are empty if nothing is lost.
 func OfPods(all []*corev1.Pod) (why, phrase string) {
 	var pods, data, claims []string
 	for _, p := range all {
-		if Finished(p) {
+		if ownership.IsFinished(p) {
 			continue
 		}
 		if metav1.GetControllerOf(p) == nil {
@@ -65,11 +66,6 @@ func Some(names []string, word string) string {
 		return names[0]
 	}
 	return strings.Join(names[:last], ", ") + " " + word + " " + names[last]
-}
-
-// Finished reports whether a pod has ended for good.
-func Finished(pod *corev1.Pod) bool {
-	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
 }
 
 // IsMirror reports whether a pod only stands for a static one.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"strconv"
-	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -13,6 +12,7 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/figure"
+	"fathom/internal/ownership"
 	"fathom/internal/rolling"
 )
 
@@ -92,7 +92,7 @@ func (s *Survey) describeRollout(ctx context.Context, c Change, is *rolling.Work
 	isCurrent := func(pod *corev1.Pod) bool { return hasRevision(pod, revisions) }
 
 	outdated := filter(pods, func(pod *corev1.Pod) bool {
-		heldBack := own == statefulSetKind && ordinalOfPod(pod) < is.FirstUpdated()
+		heldBack := own == statefulSetKind && ownership.Ordinal(pod) < is.FirstUpdated()
 		return !heldBack && !isCurrent(pod)
 	})
 	current := len(filter(pods, isCurrent))
@@ -116,11 +116,6 @@ func (s *Survey) describeRollout(ctx context.Context, c Change, is *rolling.Work
 	}
 
 	return result
-}
-
-func ordinalOfPod(pod *corev1.Pod) int {
-	ordinal, _ := strconv.Atoi(pod.Name[strings.LastIndex(pod.Name, "-")+1:]) // a StatefulSet owns no pod without one
-	return ordinal
 }
 
 // stopsAllAtOnce reports whether a rolling update may stop every pod before a new one is ready. Recreate has a sentence of its own.

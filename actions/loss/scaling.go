@@ -16,6 +16,7 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/figure"
+	"fathom/internal/ownership"
 )
 
 // A StatefulSet with whenScaled: Delete deletes the PVCs of the pods that it removes, whatever makes it remove them
@@ -200,7 +201,7 @@ func (s *Survey) checkOrdinals(ctx context.Context, c Change) (Result, error) {
 	}
 
 	pods, err := s.activePods(ctx, c)
-	pods = filter(pods, func(pod *corev1.Pod) bool { return ordinalOfPod(pod) < start || ordinalOfPod(pod) >= end })
+	pods = filter(pods, func(pod *corev1.Pod) bool { return ownership.Ordinal(pod) < start || ownership.Ordinal(pod) >= end })
 
 	// checkReplicas has the sentence for no replicas.
 	result := Result{ending: ending{pods: pods, unread: err, abrupt: end > start}}

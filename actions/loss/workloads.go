@@ -5,7 +5,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -63,12 +62,12 @@ func (s *Survey) activePods(ctx context.Context, c Change) ([]*corev1.Pod, error
 	pods, err := s.podsIn(ctx, in)
 
 	return filter(pods, func(pod *corev1.Pod) bool {
-		if Finished(pod) || pod.DeletionTimestamp != nil {
+		if !ownership.IsActive(pod) {
 			return false
 		}
 
 		// An operator may put any chain of owners between its resource and the pods.
-		return kindOf(c.Target).isCustom() || workloadOf(pod) == workload ||
+		return kindOf(c.Target).isCustom() || ownership.WorkloadOf(pod) == workload ||
 			ownership.Owns(workload, ownership.ControllerOf(pod), labels.Set(pod.Labels), adopted)
 	}), err
 }
@@ -79,41 +78,20 @@ func (s *Survey) endSurplus(ctx context.Context, c Change, keep int) ending {
 	return ending{pods: pods, spared: keep, unread: err}
 }
 
-// workloadOf returns a pod's controller, or the Deployment or Rollout after which its ReplicaSet is named.
-func workloadOf(pod *corev1.Pod) ownership.Ref {
-	controller := ownership.ControllerOf(pod)
-	name := controller.Name[:max(strings.LastIndex(controller.Name, "-"), 0)]
-
-	for _, workload := range []ownership.Ref{{Group: "apps", Kind: "Deployment"}, {Group: "argoproj.io", Kind: "Rollout"}} {
-		workload.Namespace, workload.Name = pod.Namespace, name
-		if ownership.Owns(workload, controller, labels.Set(pod.Labels), nil) {
-			return workload
-		}
-	}
-
-	return controller
-}
-
 // isReadyReplica is false for a pod that runs to completion, such as a Job's: nobody waits for it to serve.
 func isReadyReplica(pod *corev1.Pod) bool {
 	completes := pod.Spec.RestartPolicy == corev1.RestartPolicyNever || pod.Spec.RestartPolicy == corev1.RestartPolicyOnFailure
-	if completes || pod.DeletionTimestamp != nil || metav1.GetControllerOfNoCopy(pod) == nil {
-		return false
-	}
-
-	return slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
-		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
-	})
+	return !completes && ownership.IsServing(pod) && metav1.GetControllerOfNoCopy(pod) != nil
 }
 
 // describeOutages names the workloads whose ready replicas are all among some pods, or among the other marked ones.
 func (s *Survey) describeOutages(ctx context.Context, from string, pods []*corev1.Pod) Result {
 	ending := map[ownership.Ref]sets.Set[types.UID]{}
 	for _, pod := range filter(pods, isReadyReplica) {
-		ending[workloadOf(pod)] = sets.New[types.UID]()
+		ending[ownership.WorkloadOf(pod)] = sets.New[types.UID]()
 	}
 	for _, pod := range filter(slices.Concat(pods, s.doomedPods), isReadyReplica) {
-		if replicas, affected := ending[workloadOf(pod)]; affected {
+		if replicas, affected := ending[ownership.WorkloadOf(pod)]; affected {
 			replicas.Insert(pod.UID)
 		}
 	}
@@ -154,5 +132,5 @@ func (s *Survey) countReady(ctx context.Context, workload ownership.Ref) (int, e
 	}
 
 	pods, err := s.podsIn(ctx, selection{namespace: workload.Namespace})
-	return len(filter(pods, func(pod *corev1.Pod) bool { return isReadyReplica(pod) && workloadOf(pod) == workload })), err
+	return len(filter(pods, func(pod *corev1.Pod) bool { return isReadyReplica(pod) && ownership.WorkloadOf(pod) == workload })), err
 }

@@ -9,8 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	"fathom/analysis/schedule"
 	"fathom/internal/labelindex"
+	"fathom/internal/ownership"
 )
 
 // budget is a PodDisruptionBudget with what its pods have shown.
@@ -48,13 +48,13 @@ func (e *evidence) budgetsSelecting(namespace string, podLabels labels.Set) (sel
 
 // takeEviction notes what the budgets would do to a drain of the pod's node.
 func (e *evidence) takeEviction(w *workload, p *corev1.Pod) {
-	if w.kind == "DaemonSet" || isMirror(p) || !schedule.EvictionChecksBudgets(p) {
+	if w.kind == "DaemonSet" || isMirror(p) || !ownership.EvictionChecksBudgets(p) {
 		return
 	}
 
 	selecting := e.budgetsSelecting(p.Namespace, p.Labels)
 	for i, b := range selecting {
-		b.guards = b.guards || schedule.EvictionUsesBudget(p, b.PodDisruptionBudget)
+		b.guards = b.guards || ownership.EvictionUsesBudget(p, b.PodDisruptionBudget)
 
 		if other := selecting[(i+1)%len(selecting)]; other != b && b.overlap.why == "" {
 			b.overlap = failure("spec.selector", "Pod %s cannot be evicted: it is selected by both this PDB and PodDisruptionBudget %s.", p.Name, other.Name)

@@ -19,6 +19,7 @@ import (
 	"fathom/analysis/netpol"
 	"fathom/analysis/rbac"
 	"fathom/internal/mask"
+	"fathom/internal/ownership"
 )
 
 // workload is the pods of one owner. It keeps no pod.
@@ -123,7 +124,7 @@ func (e *evidence) takePod(p *corev1.Pod, at Place, checks []*Check) {
 			}
 		}
 	}
-	if p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed || p.DeletionTimestamp != nil {
+	if !ownership.IsActive(p) {
 		return
 	}
 	if !p.Spec.HostNetwork { // policies and meshes leave those alone

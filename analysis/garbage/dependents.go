@@ -7,6 +7,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"fathom/internal/ownership"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
@@ -63,7 +64,7 @@ func (r *reader) keepsOwner(ownerKind string) bool {
 func hasEnded(o watchers.Object) bool {
 	switch o := o.(type) {
 	case *corev1.Pod:
-		return o.Status.Phase == corev1.PodSucceeded || o.Status.Phase == corev1.PodFailed
+		return ownership.IsFinished(o)
 	case *batchv1.Job:
 		return slices.ContainsFunc(o.Status.Conditions, func(c batchv1.JobCondition) bool {
 			return (c.Type == batchv1.JobComplete || c.Type == batchv1.JobFailed) && c.Status == corev1.ConditionTrue

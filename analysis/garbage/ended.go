@@ -37,7 +37,7 @@ func ended(rows []feed.Row, all bool, now time.Time, f facts, put func(*Finding)
 	for _, r := range rows {
 		switch r := r.(type) {
 		case *kinds.PodRow:
-			if r.Class != kinds.PodTerminating && (r.Phase == "Succeeded" || r.Phase == "Failed") {
+			if r.Class != kinds.PodTerminating && r.Ended() {
 				pods = append(pods, r)
 			}
 		case *kinds.JobRow:

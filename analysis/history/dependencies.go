@@ -12,6 +12,7 @@ import (
 
 	"fathom/analysis/needs"
 	"fathom/analysis/refs"
+	"fathom/internal/ownership"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
@@ -178,13 +179,9 @@ func (f *dependencyFinder) addNodes(ctx context.Context, workload kinds.ObjectNa
 }
 
 func podLabelsOf(object *unstructured.Unstructured) labels.Set {
-	for _, path := range [][]string{
-		{"spec", "template", "metadata", "labels"},
-		{"spec", "jobTemplate", "spec", "template", "metadata", "labels"},
-	} {
-		if set, found, _ := unstructured.NestedStringMap(object.Object, path...); found {
-			return set
-		}
+	path := append(ownership.TemplatePath(object.GetKind()), "metadata", "labels")
+	if set, found, _ := unstructured.NestedStringMap(object.Object, path...); found {
+		return set
 	}
 
 	return object.GetLabels()

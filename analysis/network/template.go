@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/internal/ownership"
 	"fathom/watchers/kinds"
 )
 
@@ -46,13 +47,8 @@ func (c *cluster) findClient(ctx context.Context, typed, current string) (*workl
 }
 
 func (c *cluster) podFromTemplate(owner *unstructured.Unstructured) *pod {
-	path := []string{"spec", "template"}
-	if owner.GetKind() == "CronJob" {
-		path = []string{"spec", "jobTemplate", "spec", "template"}
-	}
-
 	var made corev1.Pod
-	fields, found, _ := unstructured.NestedMap(owner.Object, path...)
+	fields, found, _ := unstructured.NestedMap(owner.Object, ownership.TemplatePath(owner.GetKind())...)
 	if !found || runtime.DefaultUnstructuredConverter.FromUnstructured(fields, &made) != nil {
 		return nil
 	}

@@ -7,6 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"fathom/internal/ownership"
 	"fathom/watchers/encoded"
 )
 
@@ -94,7 +95,7 @@ func onlyTakesRoom(pod *corev1.Pod) bool {
 	hasHostPort := slices.ContainsFunc(slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers), func(c corev1.Container) bool {
 		return slices.ContainsFunc(c.Ports, func(port corev1.ContainerPort) bool { return port.HostPort != 0 })
 	})
-	hasEnded := pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
+	hasEnded := ownership.IsFinished(pod)
 
 	return !hasHostPort && !hasEnded && len(lean(pod).Spec.Volumes) == 0 && len(antiAffinity(pod)) == 0
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -16,6 +15,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"fathom/internal/mask"
+	"fathom/internal/ownership"
 )
 
 // These rules follow k8s.io/kubernetes/pkg/controller: replicaset, replication and statefulset.
@@ -81,7 +81,7 @@ func (s *simulation) askReplicaSet(r *replacement, set metav1.Object, replicas *
 }
 
 func (s *simulation) askStatefulSet(r *replacement, set *appsv1.StatefulSet) {
-	index := ordinalOf(r.Pod) - firstOrdinal(set)
+	index := ownership.Ordinal(r.Pod) - firstOrdinal(set)
 	if index < 0 || index >= int(ptr.Deref(set.Spec.Replicas, 1)) {
 		r.settle(Lost, "StatefulSet "+set.Name+" is scaling down")
 	}
@@ -170,12 +170,12 @@ func containerNamed(spec *corev1.PodSpec, name string) *corev1.Container {
 func (s *simulation) awaitPredecessors() {
 	outcomes := map[types.NamespacedName]Outcome{}
 	for _, pod := range s.staying {
-		if isServing(pod) {
+		if ownership.IsServing(pod) {
 			outcomes[types.NamespacedName{Namespace: pod.Namespace, Name: pod.Name}] = Moves
 		}
 	}
 	for _, r := range s.all {
-		if isServing(r.Pod) {
+		if ownership.IsServing(r.Pod) {
 			outcomes[types.NamespacedName{Namespace: r.Pod.Namespace, Name: r.Pod.Name}] = r.Outcome
 		}
 	}
@@ -186,7 +186,7 @@ func (s *simulation) awaitPredecessors() {
 			continue
 		}
 
-		for ordinal := firstOrdinal(set); ordinal < ordinalOf(r.Pod) && r.Outcome == Moves; ordinal++ {
+		for ordinal := firstOrdinal(set); ordinal < ownership.Ordinal(r.Pod) && r.Outcome == Moves; ordinal++ {
 			name := fmt.Sprintf("%s-%d", set.Name, ordinal)
 			if outcomes[types.NamespacedName{Namespace: set.Namespace, Name: name}] != Moves {
 				r.Outcome, r.Why = Unknown, "OrderedReady: not created until "+name+" is ready; "+r.Why
@@ -197,9 +197,4 @@ func (s *simulation) awaitPredecessors() {
 
 func firstOrdinal(set *appsv1.StatefulSet) int {
 	return int(ptr.Deref(set.Spec.Ordinals, appsv1.StatefulSetOrdinals{}).Start)
-}
-
-func ordinalOf(pod *corev1.Pod) int {
-	ordinal, _ := strconv.Atoi(pod.Name[strings.LastIndex(pod.Name, "-")+1:]) // the controller owns no pod without one
-	return ordinal
 }

@@ -7,11 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/kubectl/pkg/util/podutils"
 
 	"fathom/cluster"
 	"fathom/internal/figure"
@@ -38,7 +36,7 @@ type Fate struct {
 	Pod     *corev1.Pod
 	Outcome Outcome
 	Why     string // untrusted
-	IsLast  bool   // it is ready, and no ready pod of its controller is on another node
+	IsLast  bool   // it is ready, and no ready pod of its workload is on another node
 
 	IsRejected   bool     // with Pending: admission refuses the replacement, so that there is not even a pod
 	IsCrowdedOut bool     // with Unknown: this pod or one of its rivals gets no node
@@ -104,7 +102,7 @@ func (s *simulation) readPods(ctx context.Context, list cluster.Lister) (displac
 			belongsToNode := owner.Kind == "DaemonSet" || owner.Kind == "Node" || pod.Annotations[corev1.MirrorPodAnnotationKey] != ""
 
 			switch {
-			case pod.Spec.NodeName == "", hasFinished(pod):
+			case pod.Spec.NodeName == "", ownership.IsFinished(pod):
 			case s.leftNodes[pod.Spec.NodeName] && needsReplacement(pod) && !belongsToNode:
 				displaced = append(displaced, trim(pod))
 			default:
@@ -121,16 +119,16 @@ func (s *simulation) readPods(ctx context.Context, list cluster.Lister) (displac
 func (s *simulation) markLastReplicas(fates []Fate) {
 	survives := map[ownership.Ref]bool{}
 	for _, pod := range s.staying {
-		if isServing(pod) {
-			survives[ownership.ControllerOf(pod)] = true
+		if ownership.IsServing(pod) {
+			survives[ownership.WorkloadOf(pod)] = true
 		}
 	}
 
 	for i, fate := range fates {
-		owner := ownership.ControllerOf(fate.Pod)
-		maySurvive := survives[owner] || s.gaps.lacks("Pod", owner.Namespace)
+		workload := ownership.WorkloadOf(fate.Pod)
+		maySurvive := survives[workload] || s.gaps.lacks("Pod", workload.Namespace)
 
-		fates[i].IsLast = owner.Group == "apps" && podutils.IsPodReady(fate.Pod) && !maySurvive
+		fates[i].IsLast = ownership.ControllerOf(fate.Pod).Group == "apps" && ownership.IsReady(fate.Pod) && !maySurvive
 	}
 }
 
@@ -177,8 +175,8 @@ func (f *Failure) LosesControlPlane() bool { return f.disruption.describeOutage(
 // Interrupted returns the workloads that would have no ready pod.
 func (f *Failure) Interrupted() (names []string) {
 	for _, fate := range f.Fates {
-		if owner := ownership.ControllerOf(fate.Pod); fate.IsLast {
-			names = append(names, owner.Namespace+"/"+strings.TrimSuffix(owner.Name, "-"+fate.Pod.Labels["pod-template-hash"]))
+		if workload := ownership.WorkloadOf(fate.Pod); fate.IsLast {
+			names = append(names, workload.Namespace+"/"+workload.Name)
 		}
 	}
 

@@ -10,7 +10,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	resourcehelper "k8s.io/component-helpers/resource"
-	"k8s.io/kubectl/pkg/util/podutils"
 	"k8s.io/pod-security-admission/api"
 	"k8s.io/pod-security-admission/policy"
 	"k8s.io/utils/ptr"
@@ -163,11 +162,9 @@ func (c *creation) isUnserved(hook admissionv1.ValidatingWebhook, pods []*corev1
 
 	selector := labels.SelectorFromSet(service.Spec.Selector)
 	return !slices.ContainsFunc(pods, func(pod *corev1.Pod) bool {
-		return pod.Namespace == service.Namespace && selector.Matches(labels.Set(pod.Labels)) && isServing(pod)
+		return pod.Namespace == service.Namespace && selector.Matches(labels.Set(pod.Labels)) && ownership.IsServing(pod)
 	})
 }
-
-func isServing(pod *corev1.Pod) bool { return podutils.IsPodReady(pod) && pod.DeletionTimestamp == nil }
 
 // mayCall reports whether a webhook's selectors match a pod. It does not evaluate matchConditions.
 func (c *Cluster) mayCall(hook admissionv1.ValidatingWebhook, pod *corev1.Pod) bool {

@@ -76,11 +76,7 @@ func Drain(ctx context.Context, o Objects, node *corev1.Node, evicted []*corev1.
 // needsReplacement leaves out the pods that have finished, and the terminating ones whose controller has not waited for them.
 func needsReplacement(pod *corev1.Pod) bool {
 	isAwaited := ownership.ControllerOf(pod).Kind == "StatefulSet" || slices.Contains(pod.Finalizers, batchv1.JobTrackingFinalizer)
-	return !hasFinished(pod) && (pod.DeletionTimestamp == nil || isAwaited)
-}
-
-func hasFinished(pod *corev1.Pod) bool {
-	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
+	return !ownership.IsFinished(pod) && (pod.DeletionTimestamp == nil || isAwaited)
 }
 
 // run returns the fates by priority and name. The leaving pods are not among the objects.

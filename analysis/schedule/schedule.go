@@ -21,6 +21,7 @@ import (
 	"k8s.io/dynamic-resource-allocation/cel"
 
 	"fathom/internal/figure"
+	"fathom/internal/ownership"
 )
 
 // Objects are the objects that the rules look at. They are not changed.
@@ -97,7 +98,7 @@ func New(o Objects) *Cluster {
 		c.classes[class.Name] = class
 	}
 	for _, p := range o.Pods {
-		if p.Status.Phase != corev1.PodSucceeded && p.Status.Phase != corev1.PodFailed {
+		if !ownership.IsFinished(p) {
 			c.Place(p, p.Spec.NodeName)
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/kubernetes/scheme"
+
+	"fathom/internal/ownership"
 )
 
 // Why says why creating an object would repeat work, or returns "". Its status is not restored, so its
@@ -17,7 +19,7 @@ func Why(resource schema.GroupResource, o *unstructured.Unstructured) string {
 
 	switch resource.String() {
 	case "pods":
-		if phase := stringAt(o, "status", "phase"); phase == "Succeeded" || phase == "Failed" {
+		if ownership.IsFinalPhase(stringAt(o, "status", "phase")) {
 			return finished
 		}
 	case "jobs.batch":

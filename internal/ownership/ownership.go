@@ -1,5 +1,6 @@
 // Package ownership decides which pods belong to a workload: those whose chain of controller references leads to it.
-// A selector cannot decide that, because the selectors of two workloads may overlap.
+// A selector cannot decide that, because the selectors of two workloads may overlap. It also says whether a pod is
+// finished or ready, so that all counts of a workload's pods agree.
 package ownership
 
 import (
@@ -64,12 +65,19 @@ func hasGeneratedName(child, workload Ref, podLabels labels.Labels) bool {
 	}
 
 	switch workload.Kind + "." + workload.Group {
-	case "Deployment.apps":
-		return child.IsReplicaSet() && suffix == podLabels.Get(appsv1.DefaultDeploymentUniqueLabelKey)
-	case "Rollout.argoproj.io":
-		return child.IsReplicaSet() && suffix == podLabels.Get("rollouts-pod-template-hash")
+	case "Deployment.apps", "Rollout.argoproj.io":
+		return child.IsReplicaSet() && suffix == podLabels.Get(hashLabelOf(workload))
 	case "CronJob.batch":
 		return child.IsJob() && len(suffix) >= scheduleDigits && strings.Trim(suffix, "0123456789") == ""
 	}
 	return false
+}
+
+// hashLabelOf returns the label with the hash that ends the names of a Deployment's or Rollout's ReplicaSets.
+func hashLabelOf(workload Ref) string {
+	if workload.Kind == "Rollout" {
+		return "rollouts-pod-template-hash"
+	}
+
+	return appsv1.DefaultDeploymentUniqueLabelKey
 }

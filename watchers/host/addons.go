@@ -8,6 +8,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"fathom/internal/ownership"
 )
 
 // Addon is a DNS, proxy or network pod of this node.
@@ -33,7 +35,7 @@ func addonOf(pod *corev1.Pod) (Addon, bool) {
 	isSystem := pod.Namespace == metav1.NamespaceSystem || pod.Spec.PriorityClassName == "system-node-critical"
 	isAgent := pod.Spec.HostNetwork && (owner != nil && owner.Kind == "DaemonSet" || pod.Labels["component"] == KubeProxy)
 	isDNS := pod.Labels[dnsLabel] == dnsName
-	hasEnded := pod.DeletionTimestamp != nil || pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded
+	hasEnded := !ownership.IsActive(pod)
 
 	if !isSystem || !isAgent && !isDNS || hasEnded || len(pod.Spec.Containers) == 0 {
 		return Addon{}, false

@@ -8,9 +8,11 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	resourcehelper "k8s.io/component-helpers/resource"
 
+	"fathom/internal/ownership"
 	"fathom/watchers/encoded"
 )
 
@@ -100,7 +102,7 @@ func (r *PodRow) CrashLooping(now time.Time) bool {
 func (r *PodRow) LacksStatus() bool { return r.Class == PodUnknown && r.Status == "" }
 
 // Ended reports whether the pod has run to its end, well or not.
-func (r *PodRow) Ended() bool { return r.Phase == "Succeeded" || r.Phase == "Failed" }
+func (r *PodRow) Ended() bool { return ownership.IsFinalPhase(r.Phase) }
 
 // MessageAt returns what the status of the pod says about its present state.
 func (r *PodRow) MessageAt(now time.Time) string {
@@ -213,11 +215,8 @@ func (p *Projector) Pod(o *corev1.Pod) *PodRow {
 	}
 	tpl.Requests, tpl.Limits, tpl.LimitSum = podAmounts(o)
 	tpl.Workload = tpl.Owner
-	// A Deployment names its ReplicaSets NAME-HASH, with the hash of the pod template.
-	if hash := o.Labels["pod-template-hash"]; tpl.Owner.Kind == "ReplicaSet" && hash != "" {
-		if name, ok := strings.CutSuffix(tpl.Owner.Name, "-"+hash); ok {
-			tpl.Workload.Kind, tpl.Workload.Name = "Deployment", p.share(name)
-		}
+	if above := ownership.Above(ownership.Ref(tpl.Owner), labels.Set(o.Labels)); above.Kind != tpl.Owner.Kind {
+		tpl.Workload.Group, tpl.Workload.Kind, tpl.Workload.Name = above.Group, above.Kind, p.share(above.Name)
 	}
 	meta, ip := p.metaAnd(&o.ObjectMeta, o.Status.PodIP)
 	st := podStatus(o)

@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"fathom/internal/mask"
+	"fathom/internal/ownership"
 )
 
 // podColumns is what kubectl's columns say about a pod.
@@ -53,7 +54,7 @@ func podStatus(o *corev1.Pod) podColumns {
 	switch {
 	case o.DeletionTimestamp != nil && o.Status.Reason == nodeLost:
 		st.reason = "Unknown"
-	case o.DeletionTimestamp != nil && o.Status.Phase != corev1.PodSucceeded && o.Status.Phase != corev1.PodFailed:
+	case o.DeletionTimestamp != nil && !ownership.IsFinished(o):
 		st.reason = "Terminating"
 	}
 	return st
@@ -181,7 +182,7 @@ func mainStatus(o *corev1.Pod, st *podColumns) {
 		return
 	}
 	switch {
-	case running && hasCondition(o, corev1.PodReady):
+	case running && ownership.IsReady(o):
 		st.reason = "Running"
 	case failure != "":
 		st.reason = failure

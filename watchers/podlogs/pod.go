@@ -14,6 +14,7 @@ import (
 
 	"fathom/cluster/typed"
 	"fathom/internal/figure"
+	"fathom/internal/ownership"
 	"fathom/watchers/kinds"
 )
 
@@ -107,7 +108,7 @@ func containerIn(pod *corev1.Pod, name string) container {
 			again = restarts(pod, x, t.ExitCode)
 		}
 	}
-	c.over = st.Phase == corev1.PodSucceeded || st.Phase == corev1.PodFailed || !again
+	c.over = ownership.IsFinalPhase(st.Phase) || !again
 	return c
 }
 

@@ -237,7 +237,7 @@ func hasLog(r *kinds.PodRow) bool {
 
 // finished returns 1 if the pod will not run again, and 0 otherwise.
 func finished(r *kinds.PodRow) int {
-	if r.Phase == "Succeeded" || r.Phase == "Failed" {
+	if r.Ended() {
 		return 1
 	}
 	return 0

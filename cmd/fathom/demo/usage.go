@@ -7,7 +7,6 @@ import (
 	"hash/crc32"
 	"io"
 	"math"
-	"slices"
 	"strings"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"fathom/cluster/discover"
+	"fathom/internal/ownership"
 	"fathom/watchers"
 )
 
@@ -24,15 +24,13 @@ import (
 type sampleUsage []*corev1.Pod
 
 func newSampleUsage(values map[string][]byte) (pods sampleUsage) {
-	isReady := func(c corev1.PodCondition) bool { return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue }
-
 	for key, value := range values {
 		if !strings.HasPrefix(key, discover.DefaultPrefix+"/pods/") {
 			continue
 		}
 
 		object, _ := runtime.Decode(storage, value)
-		if pod, ok := object.(*corev1.Pod); ok && slices.ContainsFunc(pod.Status.Conditions, isReady) {
+		if pod, ok := object.(*corev1.Pod); ok && ownership.IsReady(pod) {
 			pods = append(pods, pod)
 		}
 	}

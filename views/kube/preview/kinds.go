@@ -15,6 +15,7 @@ import (
 
 	"fathom/internal/figure"
 	"fathom/internal/mask"
+	"fathom/internal/ownership"
 	"fathom/internal/safe"
 	"fathom/theme"
 	"fathom/ui/chart"
@@ -168,7 +169,7 @@ func aboutNode(s *subject) {
 	if known {
 		var asked kinds.Amount
 		for _, p := range pods {
-			if p.Phase != "Succeeded" && p.Phase != "Failed" {
+			if !ownership.IsFinalPhase(p.Phase) {
 				asked = asked.Add(p.Requests)
 				asked.Pods++
 			}

@@ -3,12 +3,12 @@ package rules
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/internal/coverage"
+	"fathom/internal/ownership"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
@@ -133,8 +133,8 @@ func OwnerID(r feed.Row) kinds.ObjectName {
 // PodsOf returns the pods of a workload or job that are in trouble.
 func (j *Index) PodsOf(id kinds.ObjectName) []*kinds.PodRow {
 	pods := slices.Collect(maps.Keys(j.Pods[id]))
-	if i := strings.LastIndexByte(id.Name, '-'); id.Kind == "ReplicaSet" && i > 0 { // see [kinds.PodTemplate.Workload]
-		for p := range j.Pods[kinds.ObjectName{Group: id.Group, Kind: "Deployment", Namespace: id.Namespace, Name: id.Name[:i]}] {
+	for _, above := range ownership.Namesakes(ownership.Ref(id)) { // see [kinds.PodTemplate.Workload]
+		for p := range j.Pods[kinds.ObjectName(above)] {
 			if p.Owner == id {
 				pods = append(pods, p)
 			}

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
+	"fathom/internal/ownership"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
@@ -61,7 +62,7 @@ func slicesOf(service *corev1.Service, pods []*corev1.Pod) (all []*discoveryv1.E
 
 		endpoint := discoveryv1.Endpoint{
 			Addresses: []string{pod.Status.PodIP}, NodeName: &pod.Spec.NodeName,
-			Conditions: discoveryv1.EndpointConditions{Ready: new(isReady(pod) || service.Spec.PublishNotReadyAddresses), Serving: new(isReady(pod))},
+			Conditions: discoveryv1.EndpointConditions{Ready: new(ownership.IsReady(pod) || service.Spec.PublishNotReadyAddresses), Serving: new(ownership.IsReady(pod))},
 			TargetRef:  &corev1.ObjectReference{Kind: "Pod", Namespace: pod.Namespace, Name: pod.Name, UID: pod.UID},
 		}
 		if pod.Spec.Hostname != "" && pod.Spec.Subdomain == service.Name {

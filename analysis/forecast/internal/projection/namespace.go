@@ -30,7 +30,7 @@ func (n *namespace) read(ctx context.Context) {
 	pods, read := watchers.ListTyped[*corev1.Pod](ctx, n.before, n.name)
 	n.hasPods = read.Conclusive()
 	n.pods = slices.DeleteFunc(pods, func(pod *corev1.Pod) bool {
-		return pod.DeletionTimestamp != nil || pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
+		return !ownership.IsActive(pod)
 	})
 
 	n.first = slices.Clone(n.pods)

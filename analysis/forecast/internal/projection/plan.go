@@ -100,10 +100,7 @@ func (p *projector) planRollouts(ctx context.Context, changes []Change) (plans [
 
 // replacerOf returns the workload that makes up for a deleted pod or ReplicaSet, or the zero value.
 func replacerOf(o *unstructured.Unstructured) kinds.ObjectName {
-	owner := ownership.ControllerOf(o)
-	if name, ok := strings.CutSuffix(owner.Name, "-"+o.GetLabels()[appsv1.DefaultDeploymentUniqueLabelKey]); ok && owner.IsReplicaSet() {
-		owner.Kind, owner.Name = "Deployment", name
-	}
+	owner := ownership.WorkloadOf(o)
 	if owner.Group != appsv1.GroupName {
 		return kinds.ObjectName{}
 	}
@@ -291,7 +288,7 @@ func (r *plan) findNodes(ctx context.Context) {
 // lastToGo orders pods as a ReplicaSet keeps them: the ready ones, then those with a node.
 func lastToGo(a, b *corev1.Pod) int {
 	rank := func(pod *corev1.Pod) int {
-		return slices.Index([]bool{isReady(pod), pod.Spec.NodeName != "", true}, true)
+		return slices.Index([]bool{ownership.IsReady(pod), pod.Spec.NodeName != "", true}, true)
 	}
 	return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.Name, b.Name))
 }

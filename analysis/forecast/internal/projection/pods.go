@@ -11,9 +11,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/kubectl/pkg/util/podutils"
 
 	"fathom/analysis/schedule"
+	"fathom/internal/ownership"
 	"fathom/watchers/kinds"
 )
 
@@ -22,8 +22,6 @@ const (
 	anyNode = "a new pod's node"
 	anyIP   = "192.0.2.1"
 )
-
-func isReady(pod *corev1.Pod) bool { return podutils.IsPodReady(pod) }
 
 // create reports whether the pod gets as far as its program.
 func (r *plan) create(ctx context.Context, s slot) (starts bool) {
@@ -176,7 +174,7 @@ func (r *plan) setWaiting(pod *corev1.Pod, why string) {
 
 // setRunning takes the program to work as well as it did: if no old pod was ready, the new one is not either.
 func (r *plan) setRunning(pod, old *corev1.Pod) {
-	wasFailing := !slices.ContainsFunc(r.existing, isReady)
+	wasFailing := !slices.ContainsFunc(r.existing, ownership.IsReady)
 	if old != nil && wasFailing && (old.Spec.NodeName != "" || !r.IsPlaced) {
 		pod.Status, pod.CreationTimestamp = old.Status, old.CreationTimestamp
 		r.Unchecked.Insert("whether the pods of " + r.object.GetName() + " become ready (none is now)")

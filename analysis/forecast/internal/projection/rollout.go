@@ -13,6 +13,7 @@ import (
 
 	"fathom/analysis/schedule"
 	"fathom/internal/coverage"
+	"fathom/internal/ownership"
 )
 
 func (p *projector) rollOut(ctx context.Context, plans []*plan) {
@@ -115,7 +116,7 @@ func (r *plan) replaceReplicas(ctx context.Context) {
 	}
 
 	for ctx.Err() == nil {
-		for len(old) > 0 && (!isReady(old[len(old)-1]) || updated+len(old) > desired-unavailable) {
+		for len(old) > 0 && (!ownership.IsReady(old[len(old)-1]) || updated+len(old) > desired-unavailable) {
 			r.remove(old[len(old)-1])
 			old = old[:len(old)-1]
 		}
@@ -205,7 +206,7 @@ func (r *plan) replaceEach(ctx context.Context, slots []slot) {
 
 	// OrderedReady updates no pod while one is not ready, not even that one.
 	isOrdered := r.of.Kind == "StatefulSet" && r.is.Spec.PodManagementPolicy != string(appsv1.ParallelPodManagement)
-	waits := isOrdered && slices.ContainsFunc(r.podsOf(r.id()), func(pod *corev1.Pod) bool { return !isReady(pod) })
+	waits := isOrdered && slices.ContainsFunc(r.podsOf(r.id()), func(pod *corev1.Pod) bool { return !ownership.IsReady(pod) })
 
 	for _, s := range slots {
 		isFilled := slices.Contains(r.pods, s.like)
@@ -229,7 +230,7 @@ func (r *plan) replaceEach(ctx context.Context, slots []slot) {
 
 func (r *plan) writeStatus() {
 	pods := r.podsOf(r.id())
-	r.Serving, r.Served = len(only(pods, isReady)), len(only(r.existing, isReady))
+	r.Serving, r.Served = len(only(pods, ownership.IsReady)), len(only(r.existing, ownership.IsReady))
 	r.Replaces = r.Replaces && !r.IsStuck
 	if r.of.Kind == "Pod" {
 		return
