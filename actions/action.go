@@ -5,7 +5,7 @@
 // An action goes through these steps on a [Runner]:
 //
 //	Preflight  is it allowed?               -> Decision, with the missing permissions
-//	Preview    what will happen?            -> sentences for the dialog, or a *Refusal
+//	Preview    what will happen?            -> its impact, or a *Refusal
 //	Confirm    the user has confirmed it    -> *Confirmation, good for one run
 //	Run        journal, do, verify, journal -> one Outcome per target
 //
@@ -25,6 +25,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/diff/edits"
+	"fathom/internal/impact"
 	"fathom/keymap"
 )
 
@@ -96,14 +97,21 @@ func (t Target) String() string {
 		}
 		return fmt.Sprintf("etcd cluster %s (%s)", t.Name, t.UID)
 	}
-	kind := t.Kind
-	if t.borrows() {
-		kind += "." + t.Group
+	return t.Object().String()
+}
+
+// Object returns the target for a note.
+func (t Target) Object() impact.Object {
+	o := impact.Object{Group: t.Group, Kind: t.Kind, Namespace: t.Namespace, Name: t.Name}
+
+	switch {
+	case t.Kind == "Member", t.Kind == KindObjects, t.Kind == "Etcd":
+		return impact.Object{Name: t.String()}
+	case t.borrows():
+		o.Kind += "." + t.Group
 	}
-	if t.Namespace == "" {
-		return kind + " " + t.Name
-	}
-	return kind + " " + t.Namespace + "/" + t.Name
+
+	return o
 }
 
 // borrows reports whether a custom resource has the name of a built-in kind, such as a Service of Knative.
@@ -215,13 +223,11 @@ type Action struct {
 	// Unasked actions begin without a question, so no name can be typed for them.
 	Unasked bool
 	Input   *Input // nil if the action needs no input
-	// Preview says in full sentences what will happen. It may read and ask for dry runs, but never write. The lines are
-	// untrusted text. It returns a *Refusal if fathom will not perform the action now.
-	Preview func(ctx context.Context, c *cluster.Cluster, t Target, input string) ([]string, error)
+	// Preview says what will happen: the plan, and what only this action knows. It may read and ask for dry runs, but never
+	// write. It returns a *Refusal if fathom will not perform the action now.
+	Preview func(ctx context.Context, c *cluster.Cluster, t Target, input string) (impact.Notes, error)
 	// PreviewTimeout is how long the preview may take; 0 means a few seconds.
 	PreviewTimeout time.Duration
-	// Table means that the lines of the preview that contain a tab are rows of a table with two columns.
-	Table bool
 	// Do performs the action and says what was done. It sends at most one request that changes anything, and never
 	// repeats it. If the error is ambiguous (a timeout, or a connection that was lost after sending), the runner calls
 	// Verify. The first line of the message says what was done. Further lines are text that the user will need, such as

@@ -8,10 +8,12 @@ import (
 	"sync"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/cluster"
-	"fathom/internal/figure"
+	"fathom/internal/impact"
 )
 
 // LossCheck says what an action destroys, for each target. It may read. Package loss has the implementations.
@@ -52,11 +54,14 @@ func (check LossCheck) Together(marked []Target, timeout time.Duration) LossChec
 
 // Loss is what follows from an action on one target. Its texts are untrusted.
 type Loss struct {
-	Lines    []string // data that is destroyed
-	Warnings []string // consequences that do not require typing the name
-	Unread   error    // why further losses cannot be ruled out
-	Checked  []Target // the objects whose writes were checked
-	AtRisk   []Target // those of them that Lines or Unread are about
+	Lines    []string     // data that is destroyed
+	Notes    impact.Notes // consequences that do not require typing the name
+	MustName bool         // although no data is destroyed
+	// OfAll has the workloads, and is the same for all targets of a query.
+	OfAll   impact.Impact
+	Unread  error    // why further losses cannot be ruled out
+	Checked []Target // the objects whose writes were checked
+	AtRisk  []Target // those of them that Lines or Unread are about
 	// Claims are the volume claims that go, for the user's rules. One without a name stands for those that could not be read.
 	Claims []Target
 	// Versions are what the action writes. Beyond [MostVersions], they have only their target.
@@ -68,75 +73,58 @@ type Versions struct {
 	Target        Target
 	Before, After *unstructured.Unstructured // nil for a creation, and for a deletion
 	Orphans       bool                       // a deletion leaves the object's dependents
+	Displaces     []*corev1.Pod              // the pods that have to leave a node
+	IsDrain       bool
 }
 
 // MostVersions limits the memory of a confirmation for thousands of objects.
 const MostVersions = 1000
 
-// Warnings collects warnings about several objects, so that each is shown once.
-type Warnings struct {
-	order   []string
-	objects map[string][]string
-}
-
-// Add adds the warnings about an object.
-func (w *Warnings) Add(t Target, lines []string) {
-	if w.objects == nil {
-		w.objects = map[string][]string{}
-	}
-
-	for _, line := range lines {
-		if w.objects[line] == nil {
-			w.order = append(w.order, line)
-		}
-		w.objects[line] = append(w.objects[line], t.String())
-	}
-}
-
-// Lines returns each warning after the names of its objects.
-func (w *Warnings) Lines() []string {
-	var lines []string
-	for _, line := range w.order {
-		lines = append(lines, figure.Some(w.objects[line], 2)+": "+line)
-	}
-
-	return lines
-}
-
-// Losses says what data an action destroys with these targets, for those of a question that have no [Runner.Preview] of
-// their own. If there is any, the question asks for the name. The lines are untrusted text.
-func (r *Runner) Losses(ctx context.Context, a Action, input string, targets ...Target) (loss Loss) {
+// Losses checks targets of a question that have no [Runner.Preview] of their own, and returns the preview of them all.
+func (r *Runner) Losses(ctx context.Context, a Action, input string, targets ...Target) (p Preview) {
 	if a.Loses == nil {
-		return loss
+		return p
 	}
-	lost := a.Loses(ctx, r.cluster, LossQuery{Input: input, Targets: targets})
-	var warnings Warnings
+
+	var lost []string
+	var claims []Target
 	unread := 0
-	for i, t := range targets {
-		loss.Lines = append(loss.Lines, Headed(t, lost[i].Lines)...)
-		loss.Claims = append(loss.Claims, lost[i].Claims...)
-		loss.Versions = append(loss.Versions, lost[i].Versions...)
-		warnings.Add(t, lost[i].Warnings)
-		if lost[i].Unread != nil {
+
+	for i, loss := range a.Loses(ctx, r.cluster, LossQuery{Input: input, Targets: targets}) {
+		lost, claims = append(lost, Headed(targets[i], loss.Lines)...), append(claims, loss.Claims...)
+		p.Notes, p.Versions = append(p.Notes, loss.Notes.About(targets[i].Object())...), append(p.Versions, loss.Versions...)
+		p.Destroys, p.OfAll = p.Destroys || loss.MustName, loss.OfAll
+
+		if loss.Unread != nil {
 			unread++
 		}
 	}
-	if unread > 0 {
-		loss.Lines = append(loss.Lines, fmt.Sprintf("Could not check for data loss on %d of the objects.", unread))
+
+	if forbidden, _ := r.restrictedClaims(claims); forbidden != "" {
+		lost = append(lost, "Some objects will be skipped. "+forbidden)
 	}
-	if forbidden, _ := r.restrictedClaims(loss.Claims); forbidden != "" {
-		loss.Lines = append(loss.Lines, "Some objects will be skipped. "+forbidden)
+	if p.Notes = append(p.Notes, impact.Loss.Each(lost...)...); unread > 0 {
+		text := fmt.Sprintf("Could not check for data loss on %d of the objects.", unread)
+		p.Notes = append(p.Notes, impact.Note{Level: impact.Loss, Text: text, IsTransient: true})
 	}
-	loss.Warnings = warnings.Lines()
-	return loss
+
+	p.Destroys = p.Destroys || len(lost) > 0 || unread > 0
+	return p
+}
+
+// Unchecked returns the note for a check that could not be made, because of some errors.
+func Unchecked(text string, causes ...error) impact.Note {
+	isTransient := slices.ContainsFunc(causes, func(err error) bool { return !apierrors.IsForbidden(err) && !apierrors.IsNotFound(err) })
+	return impact.Note{Level: impact.Unchecked, Text: text, IsTransient: isTransient}
 }
 
 // Headed puts the name of a target before the lines about it.
 func Headed(t Target, lines []string) []string {
-	if len(lines) > 0 {
-		lines[0] = t.String() + ": " + lines[0]
+	if len(lines) == 0 {
+		return nil
 	}
-	return lines
+
+	return append([]string{t.String() + ": " + lines[0]}, lines[1:]...)
 }
 
 // DescribeUnread says why a loss cannot be ruled out.
@@ -144,21 +132,21 @@ func DescribeUnread(err error) string {
 	return "Could not check for data loss: " + strings.TrimSuffix(cluster.Explain(err), ".") + "."
 }
 
-// addLosses adds what data an action destroys to its preview, at the top, where it is read without scrolling. It says
-// why the configuration does not allow that, or returns "".
+// addLosses adds the safety check to a preview. It says why the configuration does not allow the losses, or returns "".
 func (r *Runner) addLosses(ctx context.Context, a Action, t Target, input string, p *Preview) (forbidden string) {
 	loss := a.Loses(ctx, r.cluster, LossQuery{Input: input, Targets: []Target{t}})[0]
+
+	lost := impact.Loss.Each(loss.Lines...)
 	if loss.Unread != nil {
-		loss.Lines = append(loss.Lines, DescribeUnread(loss.Unread))
+		doubt := Unchecked(DescribeUnread(loss.Unread), loss.Unread)
+		doubt.Level = impact.Loss
+		lost = append(lost, doubt)
 	}
-	at := min(1, len(p.Lines))
-	if t.Several() { // the first line is about one of several objects
-		at = 0
-	}
-	p.Lines = slices.Concat(loss.Lines, p.Lines[:at], loss.Warnings, p.Lines[at:])
-	p.Lost, p.Destroys = loss.Lines, len(loss.Lines) > 0
-	p.Versions = loss.Versions
-	p.announced = announcement{losses: p.Destroys, objects: loss.AtRisk, claims: loss.Claims}
+
+	p.Notes, p.OfAll = slices.Concat(lost, loss.Notes, p.Notes), loss.OfAll
+	p.Destroys, p.Versions = len(lost) > 0 || loss.MustName, loss.Versions
+	p.announced = announcement{losses: len(lost) > 0, objects: loss.AtRisk, claims: loss.Claims}
+
 	forbidden, p.MustName = r.restrictedClaims(loss.Claims)
 	return forbidden
 }

@@ -17,6 +17,7 @@ import (
 	"fathom/actions/journal"
 	"fathom/cluster"
 	"fathom/internal/diff/edits"
+	"fathom/internal/impact"
 )
 
 // Runner performs actions on one cluster and records them in the journal. It is safe for concurrent use.
@@ -209,18 +210,26 @@ func phrase(a Action, p Permission) string {
 
 // Preview is what will happen to one target.
 type Preview struct {
-	Lines []string // in full sentences; untrusted text
+	Notes impact.Notes
+	OfAll impact.Impact // see [Loss]
 	// Effect is what an action with [Action.Try] does to the object.
 	Effect Effect
 	// MustName is the reason for which the user's configuration asks for the name, if only the steps of the action showed that.
 	MustName string
-	// Destroys means that data is lost, so that the name has to be typed. Lost are the first of Lines, which say what.
+	// Destroys means that data is lost, so that the name has to be typed.
 	Destroys bool
-	Lost     []string
 	Edits    []edits.Edit // those of Effect that fathom will send
 	Versions []Versions   // see [Loss]
 
 	announced announcement
+}
+
+// Impact returns that of a change with only this target.
+func (p Preview) Impact() impact.Impact {
+	whole := impact.Impact{Notes: slices.Clone(p.Notes)}
+	whole.Add(p.OfAll)
+
+	return whole
 }
 
 // Effect is what a change does to an object.
@@ -232,7 +241,7 @@ type Effect struct {
 
 // Preview finds out what will happen. It returns a *[Refusal] if fathom will not perform the action now, and a
 // *[ConflictError] if the object is no longer the one that the row showed. With a Refusal that can be overridden, it also
-// returns the lines for that case.
+// returns the notes for that case.
 func (r *Runner) Preview(ctx context.Context, a Action, t Target, input string) (p Preview, err error) {
 	if err := check(a, t, input); err != nil {
 		return p, err
@@ -241,7 +250,7 @@ func (r *Runner) Preview(ctx context.Context, a Action, t Target, input string) 
 		r.Recognize(ctx, a) // finds out which keys belong to Kubernetes
 	}
 	if a.Try == nil {
-		p.Lines, err = a.Preview(ctx, r.cluster, t, input)
+		p.Notes, err = a.Preview(ctx, r.cluster, t, input)
 	} else {
 		p, err = a.Try(ctx, r.cluster, t, input)
 	}

@@ -48,6 +48,7 @@ const (
 	DialogStop     Intent = "dialog.stop"
 	DialogCopy     Intent = "dialog.copy"
 	DialogForecast Intent = "dialog.forecast"
+	DialogRetry    Intent = "dialog.retry"
 	DialogRestart  Intent = "dialog.restart"
 	DialogSelect   Intent = "dialog.select"
 	DialogBack     Intent = "dialog.back"
@@ -116,7 +117,8 @@ func Default() []Binding {
 	bind(DialogAnswer, "enter", "confirm, after typing y or the required name", false)
 	bind(DialogCancel, "esc q", "cancel or close (q only outside text fields)", false)
 	bind(DialogSelect, "space", "select or deselect an object to restore", false)
-	bind(DialogForecast, "ctrl+f", "show or hide the whole forecast", false)
+	bind(DialogForecast, "ctrl+f", "show or hide the details: all names, the options, the whole diff", false)
+	bind(DialogRetry, "ctrl+r", "repeat the checks", false)
 	bind(DialogRestart, "r", "restart the workloads that keep an old value", false)
 	bind(DialogStop, "s", "stop after the current step", false)
 	bind(DialogCopy, "c", "copy the displayed text", false)

@@ -38,7 +38,7 @@ func TestKeysBeforeQuestionIsShownDoNotCount(t *testing.T) {
 			t.Fatalf("%q, begun before the question was shown, ran %q", early+"yes", s.w.ran)
 		}
 		s.wait(settle)
-		s.mustShow(t, "Type y to continue:", "Input typed before this prompt appeared was ignored")
+		s.mustShow(t, "Type y to continue:", "Input typed too early was ignored")
 		if s.answer("yes"); fmt.Sprint(s.w.ran) != "[objects.delete web-0 ]" {
 			t.Errorf("ran %q", s.w.ran)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/registry"
+	"fathom/internal/impact"
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/ui/pane"
@@ -30,22 +31,24 @@ const (
 )
 
 type dialog struct {
-	from     binding // of the pane that has asked
-	c        pane.Question
-	stage    stage
-	input    field
-	err      string
-	words    func(string) []string // completes a word of the input; may be nil
-	complete []string              // completions of the text in the field
-	prepared pane.Prepared
-	forecast *forecastState         // may be nil
-	late     []pane.ForecastFinding // came after the answer
-	list     checklist
-	detail   detailRows
-	heed     attention
-	reads    bool // its present value is being read
-	cursorX  int
-	cursorY  int
+	from       binding // of the pane that has asked
+	c          pane.Question
+	stage      stage
+	input      field
+	err        string
+	words      func(string) []string // completes a word of the input; may be nil
+	complete   []string              // completions of the text in the field
+	prepared   pane.Prepared
+	forecast   *forecastState // may be nil
+	late       impact.Notes   // came after the answer
+	list       checklist
+	layout     questionLayout
+	news       int  // counts the reports, each of which needs a new layout
+	isExpanded bool // the details are shown
+	heed       attention
+	reads      bool // its present value is being read
+	cursorX    int
+	cursorY    int
 	scroller
 	follow bool // scroll with the steps, until the user scrolls
 
@@ -144,8 +147,9 @@ func (d *dialog) prepare(value string) tea.Cmd {
 func (d *dialog) ask(m *Model, p pane.Prepared) {
 	d.prepared, d.top, d.heed = p, 0, attention{}
 	d.list = newChecklist(p.Items)
-	if p.Identity != nil {
-		d.c.Identity = p.Identity
+	d.news, d.isExpanded = d.news+1, false
+	if p.Where != nil {
+		d.c.Where = *p.Where
 	}
 	in := d.c.Action.Input
 	if in != nil && !in.Exact && !in.Optional && d.c.Input == nil && p.Denied != "" && p.Override == "" && !m.source().Identity().ReadOnly {
@@ -269,8 +273,8 @@ func (d *dialog) key(m *Model, k tea.KeyPressMsg) tea.Cmd {
 			m.hide(d)
 			return nil
 		}
-		if d.showsForecastDetails() && !d.isHolding() {
-			d.forecast.isExpanded, d.top = false, 0
+		if d.showsDetails() && !d.isHolding() {
+			d.isExpanded, d.top = false, 0
 			return nil
 		}
 		return d.leave(m)

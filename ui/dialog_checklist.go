@@ -154,7 +154,9 @@ func (c *checklist) toggle(view scroller) {
 	}
 }
 
-func (d *dialog) canSelect() bool { return d.stage == ready && len(d.list.boxRows) > 0 }
+func (d *dialog) canSelect() bool {
+	return d.stage == ready && !d.isExpanded && len(d.list.boxRows) > 0
+}
 
 // keyChecklist reports whether it has handled the key.
 func (d *dialog) keyChecklist(in keymap.Intent) (tea.Cmd, bool) {

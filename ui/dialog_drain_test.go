@@ -6,6 +6,7 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/registry"
+	"fathom/internal/impact"
 	"fathom/theme"
 	"fathom/ui/pane"
 )
@@ -14,10 +15,13 @@ import (
 func TestTableAndWayBack(t *testing.T) {
 	s := newScreen(t, 80, 24, theme.Options{})
 	a, _ := registry.Lookup("nodes.drain")
-	s.w.preview = []string{"2 pods will be evicted.", "shop/cart-1\tcan go to node-2", "shop/a-name-that-is-longer-than-half-of-the-dialog\twould be pending: 3 nodes: not enough memory"}
+	s.w.workloads = []impact.Workload{
+		{Object: impact.Object{Kind: "Deployment", Namespace: "shop", Name: "cart"}, Fate: impact.Replaced, Now: 3, Lowest: 2, After: 3},
+		{Object: impact.Object{Kind: "StatefulSet", Namespace: "shop", Name: "db"}, Fate: impact.Replaced, Now: 2, Lowest: 1, After: 1, Setback: "Pending"},
+	}
 	s.send(pane.ActMsg{Action: a, Targets: []actions.Target{{Kind: "Node", Resource: "nodes", Name: "node-1", UID: "n1"}}})
 	s.wait(time.Second)
-	s.mustShow(t, "shop/cart-1  can go to node-2", " shop/a-name-that-is-longer-than-half-of-the-dialog ", "              would be pending: 3 nodes: not enough memory")
+	s.mustShow(t, "StatefulSet shop/db   2 → 1 ready      Pending", "Deployment shop/cart  3 → 2 → 3 ready  replaced")
 	s.typed("yes")
 	s.w.outcome = actions.Outcome{Status: actions.Stopped, Message: "1 of 4 steps are done", Steps: []actions.Outcome{{Status: actions.Done}}}
 	s.press("enter")

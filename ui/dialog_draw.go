@@ -8,8 +8,10 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/figure"
+	"fathom/internal/impact"
 	"fathom/internal/mask"
 	"fathom/internal/safe"
+	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/chart"
 	"fathom/ui/draw"
@@ -26,53 +28,21 @@ type line struct {
 	spans []draw.Span // replaces text
 }
 
-// head says what the action applies to, and what it destroys. Names are never cut, because two long ones may differ only at the end.
+// head names the targets where there is no plan to do that. Names are never cut, because two long ones may differ only at the end.
 func (d *dialog) head(width int) []line {
-	var ls []line
-	for _, t := range d.c.Identity {
-		ls = append(ls, wrap(t.String(), width, theme.Dim)...)
-	}
-	var names []line
-	const most = 6
-	for i, t := range d.c.Targets {
-		if i == most && len(d.c.Targets) > most+1 {
-			names = append(names, line{text: safe.Sprintf("and %d more", len(d.c.Targets)-most), style: theme.Strong})
-			break
-		}
-		names = append(names, whole(t.String(), width, theme.Strong)...)
+	names := wrap(d.targetNames(), width, theme.Strong)
+	if len(d.c.Targets) == 1 {
+		names = whole(d.c.Targets[0].String(), width, theme.Strong)
 	}
 
-	// One name is the heading. Several could push the losses off the screen.
-	switch losses := d.losses(width); {
-	case len(d.c.Targets) == 1:
-		return slices.Concat(ls, names, []line{{}}, losses)
-	case len(losses) > 0:
-		return slices.Concat(ls, losses, []line{{}}, names, []line{{}})
-	default:
-		return slices.Concat(ls, names, []line{{}})
-	}
-}
-
-// losses returns what is destroyed, and a refusal that the user may override, which is about a loss too.
-func (d *dialog) losses(width int) []line {
-	if d.stage != ready || d.prepared.IsRefused() {
-		return nil
-	}
-
-	var ls []line
-	for _, lost := range slices.Concat(d.prepared.NoUndo, d.prepared.Lost) {
-		ls = append(ls, wrap(lost, width, theme.Default)...)
-	}
-	if d.prepared.Denied != "" {
-		ls = append(ls, wrap(d.prepared.Denied, width, theme.Bad)...)
-	}
-
-	return ls
+	return slices.Concat(names, d.destination(width), []line{{}})
 }
 
 // text returns the rows that can be scrolled, and the rows below them that are always visible.
-func (d *dialog) text(m *Model, width int) (body, foot []line) {
-	body = d.head(width)
+func (d *dialog) text(m *Model, width, height int) (body, foot []line) {
+	if d.stage != ready || d.prepared.IsRefused() {
+		body = d.head(width)
+	}
 	switch d.stage {
 	case asking:
 		if d.c.Note != "" {
@@ -85,54 +55,13 @@ func (d *dialog) text(m *Model, width int) (body, foot []line) {
 	case preparing:
 		body = append(body, line{text: safe.Lit("checking permissions and current state…"), style: theme.Info})
 	case ready:
-		if d.showsForecastDetails() {
-			body = append(body, d.forecastDetails(width)...)
-		} else if !d.prepared.IsRefused() {
-			if d.c.Action.Table {
-				body = append(body, tabular(d.prepared.Preview, width)...)
-			} else {
-				for _, p := range d.prepared.Preview {
-					body = append(body, wrap(p, width, theme.Default)...)
-				}
-			}
-			body = d.list.appendTo(body, width)
-			if len(d.prepared.Detail) > 0 {
-				body = append(body, line{})
-			}
-			body = append(body, d.detail.layOut(d.prepared.Detail, width)...)
-		}
 		if d.prepared.IsRefused() {
-			body = append(body, wrap(d.prepared.Denied, width, theme.Bad)...)
-		}
-		if d.prepared.Denied != "" {
-			body = append(body, d.keeps(width)...)
-		}
-		if d.prepared.IsRefused() {
+			body = slices.Concat(body, wrap(d.prepared.Denied, width, theme.Bad), d.keeps(width))
 			body = d.list.appendTo(body, width)
 		}
-		if d.list.changed() {
-			foot = append(foot, line{}, line{text: safe.Lit("The selection has changed. Press Enter to update the plan."), style: theme.Strong})
-		}
-		if p := d.phrase(); p != "" {
-			verb := "continue"
-			if d.prepared.Denied != "" {
-				verb = "do it anyway"
-			}
-			foot = append(foot, line{})
-			if d.optional() {
-				ways := d.words("")
-				for i, w := range ways {
-					if means := d.c.Action.Input.Means[w]; means != "" {
-						ways[i] += " (" + means + ")"
-					}
-				}
-				foot = append(foot, wrap(d.c.Action.Input.Prompt+": "+strings.Join(ways, ", "), width, theme.Dim)...)
-			}
-			foot = append(foot, toType(p, verb, width)...)
-			if d.heed.waits(m.o.Now()) { // reserve the rows for it
-				clear(foot[1:])
-			}
-			foot = slices.Insert(foot, 1, d.forecastLines(width)...)
+		foot = d.prompt(m, width)
+		if !d.prepared.IsRefused() {
+			body = d.question(m, width, height-len(foot)-1)
 		}
 	case running:
 		body = append(body, d.steps(m, width)...)
@@ -165,12 +94,33 @@ func (d *dialog) text(m *Model, width int) (body, foot []line) {
 	return body, foot
 }
 
-// aside returns the text for the row above the hint.
+// prompt says how to answer.
+func (d *dialog) prompt(m *Model, width int) []line {
+	if d.list.changed() {
+		return wrap("The selection has changed. Press Enter to update the plan.", width, theme.Strong)
+	}
+
+	phrase, verb := d.phrase(), "continue"
+	if phrase == "" {
+		return nil
+	}
+	if d.prepared.Denied != "" {
+		verb = "do it anyway"
+	}
+
+	rows := toType(phrase, verb, width)
+	if d.heed.waits(m.o.Now()) { // reserve the rows for it
+		clear(rows)
+	}
+	return rows
+}
+
+// aside returns what takes the place of the hint for a moment.
 func (d *dialog) aside(now time.Time) safe.Text {
 	switch {
 	case !d.typing():
 	case d.heed.strays && d.heed.early:
-		return safe.Lit("Input typed before this prompt appeared was ignored. Type it again.")
+		return safe.Lit("Input typed too early was ignored. Type it again.")
 	case d.heed.strays:
 		if p := d.phrase(); p == yes {
 			return safe.Lit("Type only y, then press Enter.")
@@ -294,39 +244,6 @@ func wrap(s string, width int, st theme.Style) []line {
 	return ls
 }
 
-// tabular formats the sentences of a preview, and its lines with a tab as a table. The first column is never cut.
-func tabular(sentences []string, width int) (ls []line) {
-	const gap, rest = 2, 34
-	first := 0
-	for _, s := range sentences { // a longer name has a row of its own
-		if name, _, ok := strings.Cut(s, "\t"); ok && safe.String(name).Width() <= max(width/2, width-rest) {
-			first = max(first, safe.String(name).Width())
-		}
-	}
-	table := false
-	for _, s := range sentences {
-		name, rest, ok := strings.Cut(s, "\t")
-		if ok != table {
-			ls = append(ls, line{})
-		}
-		if table = ok; !ok {
-			ls = append(ls, wrap(s, width, theme.Default)...)
-			continue
-		}
-		at := safe.String(name)
-		if at.Width() > first {
-			ls = append(ls, whole(name, width, theme.Strong)...)
-			at = safe.Text{}
-		}
-		for _, t := range draw.Wrap(rest, width-first-gap) {
-			pad := safe.String(strings.Repeat(" ", first-at.Width()+gap))
-			ls = append(ls, line{spans: []draw.Span{{Text: at, Style: theme.Strong}, {Text: pad}, {Text: t}}})
-			at = safe.Text{}
-		}
-	}
-	return ls
-}
-
 // verbatim keeps line breaks and spaces, for text that the user copies. Longer lines continue in the next row.
 func verbatim(s string, width int) []line {
 	var ls []line
@@ -377,43 +294,36 @@ func (d *dialog) draw(m *Model, a draw.Area) {
 	}
 	d.heed.waits(m.o.Now())
 	d.sync()
-	w := min(a.W()-2, 76)
-	if d.stage == ended && d.paper() != "" {
-		w = min(a.W()-2, 132) // lines for copying should not be broken
+	w := min(a.W()-2, d.wantedWidth(a.W()))
+	body, foot := d.text(m, w-4, a.H()-2)
+
+	// The row above the prompt says if there is more text. A harmless change does without it, unless it is needed.
+	isTight := d.stage == ready && d.isHarmless() && len(d.prepared.Detail) == 0 && len(body) == harmlessRows
+	hasGap := d.stage == ready && len(foot) > 0 && !isTight
+	scrolls := len(body)+len(foot)+2 > a.H()
+	if hasGap || scrolls {
+		foot = append([]line{{}}, foot...)
 	}
-	if d.stage == ready && (d.c.Action.Table || len(d.prepared.Detail) > 0 || len(d.prepared.Items) > 0) {
-		w = min(a.W()-2, 120)
-	}
-	body, foot := d.text(m, w-4)
-	h := min(len(body)+len(foot)+4, a.H())
+
+	h := min(len(body)+len(foot)+2, a.H())
 	x, y := (a.W()-w)/2, (a.H()-h)/2
 	if h == a.H() || w == a.W()-2 { // its border would be right next to the pane's
 		a.Clear()
 	}
 	box := a.Sub(draw.Rect{X: x, Y: y, W: w, H: h})
 	box.Clear()
-	style := theme.Strong
-	if d.c.Action.Risk == actions.Critical || d.prepared.ByName || d.prepared.Override != "" {
-		style = theme.Danger
-	}
-	title := safe.Sprintf(" %s ", d.c.Action.Title)
-	if n := len(d.c.Targets); n > 1 {
-		title = safe.Sprintf(" %s (%d) ", d.c.Action.Title, n)
-	}
-	room := max(0, h-4-len(foot))
+
+	room := max(0, h-2-len(foot))
 	d.lines, d.page = len(body), room
 	if d.follow {
 		d.top = newest(body) + 3 - room // the running step, and everything below it
 	}
 	d.clamp()
-	right := d.more()
-	const leastName = 8 // cells
-	if free := w - 10 - title.Width() - draw.SpansWidth(right); m.o.Theme.Marked() && (right == nil || free >= leastName) {
-		id := m.source().Identity()
-		name := draw.Apart(id.Context, id.Others, free) // the title is always readable
-		right = append(right, draw.Span{Text: safe.Sprintf(" %s ", name), Style: theme.Place})
+	if d.lines > d.page {
+		foot[0] = line{text: safe.Sprintf("%d-%d of %d lines, arrows scroll", d.top+1, min(d.lines, d.top+d.page), d.lines), style: theme.Warn}
 	}
-	in := box.Box([]draw.Span{{Text: title, Style: style}}, right, true, m.o.Theme)
+
+	in := d.drawFrame(m, box)
 	body = body[d.top:min(len(body), d.top+room)]
 	d.cursorX, d.cursorY = 0, 0
 	field, from := -1, 1
@@ -443,8 +353,46 @@ func (d *dialog) draw(m *Model, a draw.Area) {
 		// header row above the body.
 		d.cursorX, d.cursorY = x+1+at, y+field+2
 	}
-	in.Text(1, in.H()-2, theme.Info, d.aside(m.o.Now()))
-	in.Text(1, in.H()-1, theme.Dim, d.withForecastHint(m, d.hint(m.o.Now())))
+}
+
+func (d *dialog) wantedWidth(screen int) int {
+	switch hasList := len(d.prepared.Detail) > 0 || len(d.prepared.Items) > 0; {
+	case d.stage == ended && d.paper() != "":
+		return 132 // lines for copying should not be broken
+	case d.stage == ready && (hasList || d.isExpanded):
+		return 120
+	default:
+		return min(max(screen-4, 76), 84)
+	}
+}
+
+// drawFrame has the action and the cluster in the upper border, and the keys in the lower. It returns the inside.
+func (d *dialog) drawFrame(m *Model, box draw.Area) draw.Area {
+	const leastName = 16 // cells
+
+	style := theme.Strong
+	if d.c.Action.Risk == actions.Critical || d.prepared.ByName || d.prepared.Override != "" {
+		style = theme.Danger
+	}
+	title := safe.Sprintf(" %s ", d.c.Action.Title)
+	if n := len(d.c.Targets); n > 1 {
+		title = safe.Sprintf(" %s (%d) ", d.c.Action.Title, n)
+	}
+
+	var cluster []draw.Span
+	if name := d.c.Where.Name; !name.IsEmpty() {
+		name = draw.Apart(name, m.source().Identity().Others, max(box.W()-8-title.Width(), leastName))
+		cluster = []draw.Span{{Text: safe.Sprintf(" %s ", name), Style: theme.Place | theme.Bold}}
+	}
+	in := box.Box([]draw.Span{{Text: title, Style: style}}, cluster, true, m.o.Theme)
+
+	hint := draw.Span{Text: safe.Sprintf(" %s ", d.hint(m, box.W()-6)), Style: theme.Dim}
+	if aside := d.aside(m.o.Now()); !aside.IsEmpty() {
+		hint = draw.Span{Text: safe.Sprintf(" %s ", aside), Style: theme.Info}
+	}
+	box.Spans(2, box.H()-1, box.W()-4, []draw.Span{hint})
+
+	return in
 }
 
 // newest returns the row of the running step, or the end if there is none.
@@ -474,16 +422,39 @@ func (d *dialog) drawLine(m *Model, in draw.Area, y int, l line) {
 	in.Text(x, y, l.style, l.text)
 }
 
-// more indicates in the border that there is more text to scroll to.
-func (d *dialog) more() []draw.Span {
-	if d.lines <= d.page {
-		return nil
+// hint says which keys work in the dialog. If there is little room, the least obvious ones stay.
+func (d *dialog) hint(m *Model, width int) safe.Text {
+	switch {
+	case d.isHolding() && d.forecast.isRequired:
+		return safe.Lit("Waiting for the forecast…   Esc: cancel")
+	case d.isHolding():
+		return safe.Lit("Waiting for the forecast…   Enter: skip   Esc: cancel")
+	case d.showsDetails():
+		return safe.Lit("Enter: continue   Esc: back")
 	}
-	return []draw.Span{{Text: safe.Sprintf(" %d-%d of %d lines, arrows scroll ", d.top+1, min(d.lines, d.top+d.page), d.lines), Style: theme.Warn}}
+
+	hints := []safe.Text{d.usualHint(m.o.Now())}
+	if !d.heed.waits(m.o.Now()) && d.hasDetails() {
+		shows := "details"
+		if d.optional() {
+			shows = "details, options"
+		}
+		hints = append(hints, safe.Sprintf("   %s: %s", m.dialogKey(keymap.DialogForecast), shows))
+	}
+	if d.canRetry() {
+		hints = append(hints, safe.Sprintf("   %s: retry", m.dialogKey(keymap.DialogRetry)))
+	}
+	if d.stage == ready && d.isChecking() && d.report().Worst() >= impact.Info { // otherwise the verdict says so
+		hints = append(hints, safe.Lit("   checking…"))
+	}
+
+	if safe.Concat(hints...).Width() > width && d.typing() && !d.canSelect() {
+		hints[0] = safe.Lit("Esc: cancel")
+	}
+	return safe.Concat(hints...)
 }
 
-// hint says which keys work in the dialog.
-func (d *dialog) hint(now time.Time) safe.Text {
+func (d *dialog) usualHint(now time.Time) safe.Text {
 	switch {
 	case d.stage == running && d.stopping:
 		return safe.Lit("stopping after the current step   Esc hides this dialog")

@@ -5,9 +5,11 @@ import (
 	"time"
 
 	tea "charm.land/bubbletea/v2"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/actions"
 	"fathom/internal/figure"
+	"fathom/internal/impact"
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/theme"
@@ -19,7 +21,6 @@ const (
 	forecastWait = 3 * time.Second
 	// requiredWait is the same for one that is required. It ends in a new question, and not in the change.
 	requiredWait = 15 * time.Second
-	forecastRows = 3
 )
 
 // forecastState is the forecast for one question. A dialog has a new one for each input.
@@ -29,7 +30,7 @@ type forecastState struct {
 	stop func()
 
 	isRequired bool        // until the first forecast
-	isExpanded bool        // its details are shown
+	hasNews    bool        // a forecast has arrived
 	held       *heldAnswer // may be nil
 }
 
@@ -72,16 +73,18 @@ func (d *dialog) awaitForecast() tea.Cmd {
 
 func (d *dialog) takeForecast(m *Model, next pane.Forecast) (cmd tea.Cmd) {
 	f := d.forecast
-	fresh := slices.DeleteFunc(slices.Clone(next.Findings), func(found pane.ForecastFinding) bool {
-		return slices.ContainsFunc(f.Findings, func(old pane.ForecastFinding) bool { return old.ID == found.ID })
-	})
+	fresh := newNotes(d.report().Notes, next.Report.Notes)
 
 	wasRequired := f.isRequired
-	f.Forecast, f.isRequired = next, false
+	f.Forecast, f.isRequired, f.hasNews = next, false, true
+	d.news++
 
-	switch isAlarming := len(fresh) > 0 && !fresh[0].IsHarmless; {
+	switch isAlarming := len(fresh) > 0 && fresh[0].Level >= impact.Warning; {
 	case d.stage != ready || d.closed:
-		d.late = append(d.late, fresh...)
+		d.late = append(d.late, slices.DeleteFunc(fresh, func(note impact.Note) bool {
+			mayOfferRestart := note.Level == impact.Info && next.Restart != nil
+			return note.Level < impact.Warning && !mayOfferRestart
+		})...)
 		m.sayLateFindings(d)
 	case isAlarming:
 		d.askAgain("The forecast has a new finding. Read it, then answer again.")
@@ -95,6 +98,16 @@ func (d *dialog) takeForecast(m *Model, next pane.Forecast) (cmd tea.Cmd) {
 		return cmd
 	}
 	return tea.Batch(cmd, d.awaitForecast())
+}
+
+// newNotes returns those that the user has not seen yet, the worst first.
+func newNotes(seen, all impact.Notes) impact.Notes {
+	keys := sets.New[string]()
+	for _, note := range seen {
+		keys.Insert(note.Key())
+	}
+
+	return slices.DeleteFunc(slices.Clone(all), func(note impact.Note) bool { return note.Level < impact.Info || keys.Has(note.Key()) })
 }
 
 // askAgain drops the answer, and any that is on its way: keys count again once the terminal has shown the news.
@@ -114,7 +127,7 @@ func (m *Model) sayLateFindings(d *dialog) {
 		return
 	}
 
-	text := d.late[0].Text
+	text := d.late[0].String()
 	if more := len(d.late) - 1; more > 0 {
 		text += " (" + figure.Plural(more, "more finding") + ")"
 	}
@@ -124,7 +137,7 @@ func (m *Model) sayLateFindings(d *dialog) {
 		text = "Press ! to restart. " + text
 	}
 
-	m.Say(m.withContextName(pane.ToastMsg{Text: safe.Sprintf("%s done. %s", d.c.Action.Title, text), Bad: !d.late[0].IsHarmless}, d.from))
+	m.Say(m.withContextName(pane.ToastMsg{Text: safe.Sprintf("%s done. %s", d.c.Action.Title, text), Bad: d.late[0].Level >= impact.Warning}, d.from))
 	d.late = nil
 }
 
@@ -149,7 +162,7 @@ func (d *dialog) hold(override string) tea.Cmd {
 			return nil
 		case f.isRequired:
 			f.isRequired = false
-			d.askAgain("The check of references has timed out. Answer again to continue anyway.")
+			d.askAgain("The forecast has not finished. Answer again to continue anyway.")
 			return nil
 		default:
 			return d.release(m)
@@ -177,9 +190,12 @@ func (d *dialog) keyForecast(m *Model, in keymap.Intent) (cmd tea.Cmd, handled b
 		return d.release(m), true
 	case d.isHolding():
 		return nil, true
-	case in == keymap.DialogForecast && d.hasForecastDetails():
-		f.isExpanded, d.top = !f.isExpanded, 0
+	case in == keymap.DialogForecast && d.hasDetails():
+		d.isExpanded, d.top = !d.isExpanded, 0
 		return nil, true
+	case in == keymap.DialogRetry && d.canRetry():
+		d.err = ""
+		return d.prepare(d.c.Value), true
 	case in == keymap.DialogRestart && d.restart() != nil:
 		m.close(d)
 		return m.confirm(d.from, *d.restart()), true
@@ -188,11 +204,16 @@ func (d *dialog) keyForecast(m *Model, in keymap.Intent) (cmd tea.Cmd, handled b
 	}
 }
 
-func (d *dialog) hasForecastDetails() bool {
-	return d.stage == ready && d.forecast != nil && len(d.forecast.Details) > 0
+func (d *dialog) hasDetails() bool {
+	return d.stage == ready && !d.prepared.IsRefused() && !d.list.changed()
 }
 
-func (d *dialog) showsForecastDetails() bool { return d.hasForecastDetails() && d.forecast.isExpanded }
+func (d *dialog) showsDetails() bool { return d.hasDetails() && d.isExpanded }
+
+// canRetry reports whether a check has failed that may succeed the next time.
+func (d *dialog) canRetry() bool {
+	return d.stage == ready && (d.prepared.HasFailed || d.report().CanRetry())
+}
 
 // restart returns the offer after a change that pods do not notice, or nil.
 func (d *dialog) restart() *pane.ActMsg {
@@ -221,75 +242,6 @@ func (d *dialog) restartLines(m *Model, width int) []line {
 	}
 
 	return lines
-}
-
-func (d *dialog) forecastDetails(width int) (lines []line) {
-	for _, paragraph := range d.forecast.Details {
-		lines = append(lines, bullet('-', theme.Default, wrap(paragraph, width-2, theme.Default))...)
-	}
-
-	return lines
-}
-
-// forecastLines gives the worst finding the rows that it needs, and the others what is left.
-func (d *dialog) forecastLines(width int) (lines []line) {
-	switch f := d.forecast; {
-	case f == nil, d.list.changed(), d.showsForecastDetails():
-		return nil
-	case len(f.Findings) == 0 && !f.IsFinal:
-		return []line{{text: safe.Lit("Forecast: checking…"), style: theme.Info}}
-	case len(f.Findings) == 0:
-		return clipped(f.Summary, width, 1, theme.Dim)
-	}
-
-	for _, found := range d.forecast.Findings {
-		switch left := forecastRows - len(lines); {
-		case left == 0:
-			return lines
-		case found.IsHarmless:
-			lines = append(lines, clipped(found.Text, width, 1, theme.Info)...)
-		case found.IsCritical:
-			lines = append(lines, clipped(found.Text, width, left, theme.Bad)...)
-		default:
-			lines = append(lines, clipped(found.Text, width, left, theme.Warn)...)
-		}
-	}
-
-	return lines
-}
-
-// clipped wraps a text, and marks the last of some rows if more would follow.
-func clipped(text string, width, rows int, style theme.Style) []line {
-	lines := wrap(text, width, style)
-	if len(lines) <= rows {
-		return lines
-	}
-
-	lines = wrap(text, width-1, style)[:rows]
-	lines[rows-1].text = safe.Sprintf("%s…", lines[rows-1].text)
-
-	return lines
-}
-
-// withForecastHint adds the key for the details to a dialog's hint.
-func (d *dialog) withForecastHint(m *Model, hint safe.Text) safe.Text {
-	switch {
-	case d.isHolding() && d.forecast.isRequired:
-		return safe.Lit("Checking references first…   Esc: cancel")
-	case d.isHolding():
-		return safe.Lit("Waiting for the forecast…   Enter: skip   Esc: cancel")
-	case d.showsForecastDetails():
-		return safe.Lit("Enter: continue   Esc: back")
-	case !d.hasForecastDetails() || d.heed.waits(m.o.Now()):
-		return hint
-	}
-
-	shows := "forecast"
-	if count := len(d.forecast.Findings); count > 1 {
-		shows = figure.Plural(count, "finding")
-	}
-
-	return safe.Sprintf("%s   %s: %s", hint, m.dialogKey(keymap.DialogForecast), shows)
 }
 
 // dialogKey returns the first key of an intent, as the user has bound it.

@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -9,6 +8,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	"fathom/internal/impact"
 	"fathom/theme"
 	"fathom/ui/pane"
 )
@@ -20,10 +20,9 @@ type forecasting struct {
 	stopped bool
 }
 
-var harmful = pane.Forecast{
-	Findings: []pane.ForecastFinding{{ID: "web", Text: "Service web loses its endpoints. " + strings.Repeat("More. ", 60) + "End."}},
-	Details:  []string{"Change: spec.selector."}, IsFinal: true,
-}
+var harmful = pane.Forecast{IsFinal: true, Report: impact.Impact{
+	Notes: impact.Notes{impact.Warning.Says("Service web loses its endpoints."), impact.Routine.Says("Change: spec.selector.")},
+}.Report()}
 
 func newForecasting(t *testing.T, isRequired bool) *forecasting {
 	s := &forecasting{screen: newScreen(t, 80, 24, theme.Options{})}
@@ -32,6 +31,7 @@ func newForecasting(t *testing.T, isRequired bool) *forecasting {
 
 	s.dialog = s.overlay.(*dialog)
 	s.dialog.forecast = &forecastState{isRequired: isRequired, stop: func() { s.stopped = true }}
+	s.dialog.news++
 	s.wait(time.Second)
 
 	return s
@@ -72,7 +72,7 @@ func TestEarlyAnswer(t *testing.T) {
 			s.press("enter")
 			s.mustHaveRun(t, 0)
 			s.mustShow(t, "loses its endpoints", "answer again")
-			s.mustNotShow(t, "End.")
+			s.mustNotShow(t, "spec.selector")
 
 			s.wait(2 * time.Second)
 			s.press("ctrl+f")
@@ -96,7 +96,7 @@ func TestEarlyAnswer(t *testing.T) {
 			s.mustHaveRun(t, 1)
 
 			offer := &pane.ActMsg{Targets: []actions.Target{{Kind: "Deployment", Name: "web"}}}
-			s.deliver(pane.Forecast{Findings: []pane.ForecastFinding{{IsHarmless: true}}, Restart: offer, IsFinal: true})
+			s.deliver(pane.Forecast{Report: impact.Report{Notes: impact.Info.Each("Pods keep the old value.")}, Restart: offer, IsFinal: true})
 			s.mustShow(t, "Press ! to restart")
 			s.press("!")
 			s.wait(time.Second)
@@ -115,7 +115,7 @@ func TestEarlyAnswer(t *testing.T) {
 				s := newForecasting(t, false)
 				wait := s.answerEarly()
 
-				s.mustShow(t, "Forecast: checking", "Enter: skip")
+				s.mustShow(t, "Checking the effects", "Enter: skip")
 				s.mustHaveRun(t, 0)
 				then(t, s, wait)
 			})
@@ -131,7 +131,7 @@ func TestRequiredForecastIsNotSkipped(t *testing.T) {
 		s.press("enter")
 		s.run(wait)
 		s.mustHaveRun(t, 0)
-		s.mustShow(t, "timed out")
+		s.mustShow(t, "has not finished")
 	})
 }
 

@@ -192,7 +192,7 @@ func TestDialogOddNames(t *testing.T) {
 		a := actions.Action{ID: "keys.delete", Title: "Delete key", Risk: actions.Critical}
 		s.send(pane.ActMsg{Action: a, Targets: []actions.Target{{Kind: "Key", Name: name, UID: "web"}}})
 		s.wait(time.Second)
-		s.mustShow(t, "│ Key "+typed, "Key "+typed+" will be deleted.", "Type "+typed+" to continue")
+		s.mustShow(t, "│ Key "+typed+" will be deleted.", "Type "+typed+" to continue")
 		s.answer("a b")
 		if len(s.w.ran) != 0 {
 			t.Errorf("%q: another name was taken", name)
@@ -416,12 +416,12 @@ func TestFieldStaysOpenAfterRefusal(t *testing.T) {
 // nothing, and Enter closes it.
 func TestDialogWithoutAQuestion(t *testing.T) {
 	s := newScreen(t, 80, 24, theme.Options{})
-	s.w.identity = []safe.Text{safe.Lit("cluster prod, read anew")}
+	s.w.where = &pane.Destination{Name: safe.Lit("prod-us"), Description: safe.Lit("cluster prod, read anew")}
 	s.w.denied = "Pod shop/web-0 was replaced by another of the same name: nothing was sent"
 	s.press("ctrl+d")
 	s.wait(time.Second)
 	s.mustShow(t, "cluster prod, read anew", "was replaced by another", "Esc closes")
-	s.mustNotShow(t, "context prod-eu, as alice")
+	s.mustNotShow(t, "prod-eu ─╮")
 	s.mustNotShow(t, "Type ")
 	s.press("enter")
 	if s.overlay != nil || len(s.w.ran) > 0 {
@@ -436,7 +436,7 @@ func TestDialogIgnoresKeysTypedBeforeItCouldBeRead(t *testing.T) {
 	if len(s.w.ran) != 0 {
 		t.Fatalf("keys typed before the dialog was drawn ran %q", s.w.ran)
 	}
-	s.mustShow(t, "Delete", "shop/web-0", "cluster prod", "Its owner makes another one")
+	s.mustShow(t, "Delete", "shop/web-0", "prod-eu ─╮", "Its owner makes another one")
 	s.wait(time.Second)
 	for _, no := range []string{"", "ye", "yesterday", ":y", ":yes"} {
 		if s.answer(no); len(s.w.ran) != 0 {
@@ -506,7 +506,10 @@ func TestDialogChoice(t *testing.T) {
 	open := func() {
 		s.send(pane.ActMsg{Action: a, Targets: []actions.Target{{Kind: "Deployment", Name: "web", UID: "web"}}})
 		s.wait(time.Second)
-		s.mustShow(t, "Options: orphan, foreground", "Type y to continue")
+		s.mustShow(t, "details, options", "Type y to continue")
+		s.press("ctrl+f")
+		s.mustShow(t, "Options: orphan, foreground")
+		s.press("esc")
 	}
 	open()
 	s.answer("yes")

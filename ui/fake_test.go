@@ -12,6 +12,7 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/registry"
+	"fathom/internal/impact"
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/theme"
@@ -128,32 +129,34 @@ func (n fakeRows) Cell(i, col int) table.Cell {
 }
 
 type fakeWorld struct {
-	t        testing.TB
-	th       *theme.Theme
-	now      time.Time
-	panes    []*fakePane
-	readOnly bool
-	gen      uint64
-	ran      []string
-	outcome  actions.Outcome
-	denied   string
-	override string
-	lost     []string
-	preview  []string // in the place of the usual one
-	identity []safe.Text
-	progress *actions.Progress
-	stops    int
-	copied   string
-	shown    []string
-	followed []string
-	detail   [][]draw.Span
-	kept     string
-	typed    int    // texts for keys
-	left     []bool // while something was typed, or not
-	extras   []pane.Extra
-	complete []string // words for the input of an action
-	current  func() (value, note, denied string)
-	refused  func() string
+	t          testing.TB
+	th         *theme.Theme
+	now        time.Time
+	panes      []*fakePane
+	readOnly   bool
+	gen        uint64
+	ran        []string
+	outcome    actions.Outcome
+	denied     string
+	override   string
+	lost       []string
+	preview    []string          // in the place of the usual one
+	where      *pane.Destination // as it is read for a confirmation
+	workloads  []impact.Workload
+	forecaster *pane.Forecaster
+	progress   *actions.Progress
+	stops      int
+	copied     string
+	shown      []string
+	followed   []string
+	detail     [][]draw.Span
+	kept       string
+	typed      int    // texts for keys
+	left       []bool // while something was typed, or not
+	extras     []pane.Extra
+	complete   []string // words for the input of an action
+	current    func() (value, note, denied string)
+	refused    func() string
 }
 
 func (w *fakeWorld) Extras(pane.Pane) []pane.Extra { return slices.Clone(w.extras) }
@@ -224,13 +227,14 @@ func (w *fakeWorld) Identity() pane.Identity {
 		ReadOnly: w.readOnly, Gen: w.gen, Health: []draw.Span{{Text: safe.Lit("+ API up  + etcd 3/3 "), Style: theme.Good}}}
 }
 func (w *fakeWorld) Confirm(a pane.ActMsg) pane.Question {
-	return pane.Question{ActMsg: a, Identity: []safe.Text{safe.Lit("cluster prod, context prod-eu, as alice")}, Name: a.Targets[0].Name,
+	return pane.Question{ActMsg: a, Where: pane.Destination{Name: safe.Lit("prod-eu")}, Name: a.Targets[0].Name,
 		Prepare: func(string) pane.Prepared {
-			p := pane.Prepared{Identity: w.identity, Lost: w.lost, Preview: w.preview, Denied: w.denied, Override: w.override, Detail: w.detail}
-			if p.Preview == nil {
-				p.Preview = []string{"The pod is deleted. Its owner makes another one."}
+			plan := impact.Plan.Each(w.preview...)
+			if plan == nil {
+				plan = impact.Plan.Each("The pod is deleted. Its owner makes another one.")
 			}
-			return p
+			report := impact.Impact{Notes: append(plan, impact.Loss.Each(w.lost...)...), Workloads: w.workloads}.Report()
+			return pane.Prepared{Where: w.where, Report: report, Denied: w.denied, Override: w.override, Detail: w.detail, Forecast: w.forecaster}
 		},
 		Progress: func() actions.Progress {
 			if w.progress == nil {

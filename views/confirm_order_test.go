@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,6 +14,7 @@ import (
 	"fathom/actions/journal"
 	"fathom/actions/registry"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
 )
@@ -55,10 +57,13 @@ func TestWhatIsDestroyedComesFirst(t *testing.T) {
 
 	prepared := (&Catalog{env: env}).Confirm(marked).Prepare("")
 
-	first := append(prepared.NoUndo, prepared.Lost...)
+	first := prepared.Report.Notes.At(impact.Loss).Lines()
 	want := []string{"Undo records exceed 256 MiB", "ConfigMap shop/b: Undo cannot restore", "ConfigMap shop/e: Undo cannot restore"}
-	if len(first) != len(want) || strings.Contains(strings.Join(prepared.Preview, "\n"), "Undo") {
+	if len(first) != len(want) || prepared.Report.Verdict() != first[0] {
 		t.Fatalf("%+v", prepared)
+	}
+	if plans := prepared.Report.Notes.At(impact.Plan).Lines(); !slices.Equal(plans, []string{"5 ConfigMaps in shop will be deleted (a, b, c, d, e)."}) {
+		t.Errorf("the plan is %q", plans)
 	}
 	for i, start := range want {
 		if !strings.HasPrefix(first[i], start) {

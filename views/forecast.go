@@ -14,6 +14,7 @@ import (
 	"fathom/analysis/forecast"
 	"fathom/analysis/refs"
 	"fathom/internal/figure"
+	"fathom/internal/impact"
 	"fathom/ui/pane"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
@@ -38,31 +39,35 @@ func (e *Env) ForecastOptions() forecast.Options {
 	return forecast.Options{TryPod: kubeactions.DryRuns{Cluster: e.Cluster}.CreatePod, ReadsSecrets: true}
 }
 
-// forecasterOf returns nil if there is nothing to forecast.
-func (e *Env) forecasterOf(a pane.ActMsg, versions []actions.Versions) *pane.Forecaster {
-	e, versions = e.Present(), slices.Concat(a.Versions, versions)
+// placesPods are the actions whose usual harm is a pod that gets no node.
+var placesPods = []string{"nodes.drain", "workloads.scale", "objects.scale", "workloads.resize", "workloads.rightsize"}
 
-	hasOwnForecast := a.Action.Verb == "drain" // it says what becomes of each pod
-	if len(versions) == 0 || e.Hub == nil || hasOwnForecast {
+// forecasterOf returns nil if there is nothing to forecast. checked is what is known without a forecast.
+func (e *Env) forecasterOf(a pane.ActMsg, versions []actions.Versions, checked impact.Impact) *pane.Forecaster {
+	e, versions = e.Present(), slices.Concat(a.Versions, versions)
+	if len(versions) == 0 || e.Hub == nil {
 		return nil
 	}
 
-	// These are the changes whose usual harm is a missing reference.
-	isRequired := a.Action.ID == restartID || slices.ContainsFunc(versions, func(v actions.Versions) bool {
+	// The usual harm of these changes is a missing reference.
+	needsReferences := a.Action.ID == restartID || slices.ContainsFunc(versions, func(v actions.Versions) bool {
 		return v.After == nil && slices.Contains(refs.ReferredTo, ResourceOfTarget(v.Target).GVR.GroupResource().String())
 	})
+	needsScheduler := slices.Contains(placesPods, a.Action.ID)
 
-	options := e.ForecastOptions()
-
-	return &pane.Forecaster{IsRequired: isRequired, Start: func() (<-chan pane.Forecast, func()) {
+	return &pane.Forecaster{IsRequired: needsReferences || needsScheduler, Start: func() (<-chan pane.Forecast, func()) {
 		ctx, stop := context.WithTimeout(e.Group.Context(), forecastTimeout)
 		news := make(chan pane.Forecast, 2)
-		options.Early = func(early *forecast.Result) { news <- describeForecast(early) }
+
+		options := e.ForecastOptions()
+		if options.OnlyDisplaced = versions[0].IsDrain; !needsScheduler {
+			options.Early = func(early *forecast.Result) { news <- pane.Forecast{Report: early.Complete(checked).Report()} }
+		}
 
 		if !e.Group.Go("forecasting a change", func(context.Context) {
 			defer stop()
 			defer close(news)
-			news <- e.forecast(ctx, versions, options)
+			news <- e.forecast(ctx, versions, options, checked)
 		}) {
 			close(news)
 		}
@@ -71,26 +76,34 @@ func (e *Env) forecasterOf(a pane.ActMsg, versions []actions.Versions) *pane.For
 	}}
 }
 
-func (e *Env) forecast(ctx context.Context, versions []actions.Versions, options forecast.Options) pane.Forecast {
-	var result *forecast.Result
-
+func (e *Env) forecast(ctx context.Context, versions []actions.Versions, options forecast.Options, checked impact.Impact) pane.Forecast {
 	changes, err := changesOf(versions)
-	if err == nil {
-		result, err = forecast.Run(ctx, e.Hub, changes, options)
-	}
 	if err != nil {
-		return pane.Forecast{Summary: "No forecast: " + watchers.Explain(err) + ".", IsFinal: true}
+		return withoutForecast(checked, impact.Unchecked.Says("No forecast: "+err.Error()+"."))
 	}
 
-	described := describeForecast(result)
-	described.IsFinal, described.Restart = true, e.restartOf(ctx, result.Restartable())
+	result, err := forecast.Run(ctx, e.Hub, changes, options)
+	if err != nil {
+		return withoutForecast(checked, actions.Unchecked("No forecast: "+watchers.Explain(err)+".", err))
+	}
 
-	return described
+	return pane.Forecast{Report: result.Complete(checked).Report(), IsFinal: true, Restart: e.restartOf(ctx, result.Restartable())}
+}
+
+func withoutForecast(checked impact.Impact, why impact.Note) pane.Forecast {
+	whole := impact.Impact{Notes: append(impact.Notes{why}, checked.Notes...), Workloads: slices.Clone(checked.Workloads)}
+	for i, w := range whole.Workloads {
+		if w.After == impact.Unknown {
+			whole.Workloads[i].Doubt = "no forecast"
+		}
+	}
+
+	return pane.Forecast{Report: whole.Report(), IsFinal: true}
 }
 
 func changesOf(versions []actions.Versions) (all []forecast.Change, _ error) {
 	for _, v := range versions {
-		c := forecast.Change{Of: ResourceOfTarget(v.Target), Before: v.Before.DeepCopy(), After: v.After.DeepCopy(), Orphans: v.Orphans}
+		c := forecast.Change{Of: ResourceOfTarget(v.Target), Before: v.Before.DeepCopy(), After: v.After.DeepCopy(), Orphans: v.Orphans, Displaces: v.Displaces}
 
 		switch {
 		case c.Object() == nil:

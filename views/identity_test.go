@@ -14,6 +14,7 @@ import (
 	"fathom/actions/journal"
 	"fathom/actions/registry"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/internal/testutil/testetcd"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
@@ -86,10 +87,10 @@ func TestNoQuestionAboutWhatCannotBeSent(t *testing.T) {
 		{[]actions.Target{target("other"), target("web")}, "", "nothing was sent"},
 	} {
 		p := (&Catalog{env: env}).Confirm(pane.ActMsg{Action: restart, Targets: x.targets}).Prepare("")
-		if (p.Denied == "") != (x.denied == "") || !strings.Contains(p.Denied, x.denied) || p.Override != "" || !strings.Contains(strings.Join(p.Preview, "\n"), x.preview) {
+		if (p.Denied == "") != (x.denied == "") || !strings.Contains(p.Denied, x.denied) || p.Override != "" || !strings.Contains(strings.Join(p.Report.Lines(), "\n"), x.preview) {
 			t.Errorf("%v: %+v", x.targets, p)
 		}
-		if len(p.Identity) != 1 || strings.Contains(strings.Join(p.Preview, "\n"), "cluster ") {
+		if p.Where.Name.IsEmpty() || strings.Contains(strings.Join(p.Report.Notes.At(impact.Plan).Lines(), "\n"), "cluster ") {
 			t.Errorf("the cluster is to be named once: %+v", p)
 		}
 	}

@@ -49,13 +49,13 @@ func TestDeletingSaysWhatRefersToIt(t *testing.T) {
 	env.Hub = o.Hub(t)
 	remove, _ := registry.Lookup("objects.delete")
 	for name, want := range map[string]string{
-		"used":   "Deployment shop/web (info): Still refers to ConfigMap used (volume conf).",
+		"used":   "Deployment web: Still refers to ConfigMap used (volume conf).",
 		"unused": "Not checked: what depends on the users of configmaps",
 	} {
 		target := actions.Target{Kind: "ConfigMap", Version: "v1", Resource: "configmaps", Namespace: "shop", Name: name, UID: name}
 		p := (&Catalog{env: env}).Confirm(pane.ActMsg{Action: remove, Targets: []actions.Target{target}}).Prepare("")
 		news, stop := p.Forecast.Start()
-		if first := <-news; !p.Forecast.IsRequired || !strings.Contains(strings.Join(first.Details, "\n"), want) {
+		if first := <-news; !p.Forecast.IsRequired || !strings.Contains(strings.Join(first.Report.Lines(), "\n"), want) {
 			t.Errorf("%s: %+v", name, first)
 		}
 		stop()

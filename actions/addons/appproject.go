@@ -14,6 +14,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/impact"
 )
 
 // application has the fields of an Application that decide which sync windows apply to it.
@@ -59,13 +60,13 @@ func withSyncWindows(unchecked actions.Action) actions.Action {
 		}
 
 		preview, err := unchecked.Try(ctx, c, t, input)
-		preview.Lines = append(preview.Lines, warnings...)
+		preview.Notes = append(preview.Notes, impact.Unchecked.Each(warnings...)...)
 		return preview, err
 	}
 
-	checked.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
+	checked.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (impact.Notes, error) {
 		preview, err := checked.Try(ctx, c, t, input)
-		return preview.Lines, err
+		return preview.Notes, err
 	}
 
 	checked.Do = func(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {

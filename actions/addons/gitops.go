@@ -13,6 +13,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/kube"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/keymap"
 )
 
@@ -34,11 +35,11 @@ type change struct {
 
 func (c change) of(a actions.Action) actions.Action {
 	return kube.With(a, kube.Change{Edit: c.edit, Final: c.final, Kept: c.final || c.kept, Done: func(actions.Request) string { return c.done },
-		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, before, _ *unstructured.Unstructured) []string {
+		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, before, _ *unstructured.Unstructured) impact.Notes {
 			if c.instead != nil {
-				return []string{cmp.Or(c.instead(before), c.follows)}
+				return impact.Notes{impact.Info.Says(cmp.Or(c.instead(before), c.follows))}
 			}
-			return []string{c.follows}
+			return impact.Notes{impact.Info.Says(c.follows)}
 		}})
 }
 

@@ -15,6 +15,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/loss"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/keymap"
 )
 
@@ -85,16 +86,16 @@ func KubeVirt() (all actions.Set) {
 			Permission: func(t actions.Target) []actions.Permission {
 				return []actions.Permission{{Verb: "update", Group: subresource(t).Group, Resource: v.of, Subresource: v.name, Namespace: t.Namespace, Name: t.Name}}
 			},
-			Preview: func(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) ([]string, error) {
+			Preview: func(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) (impact.Notes, error) {
 				m, err := v.check(ctx, c, t)
 				if err != nil {
 					return nil, err
 				}
-				lines := []string{t.String() + " will " + v.name + ". " + v.follows}
+				notes := impact.Notes{impact.Will(t.Object(), "will "+v.name+"."), v.level().Says(v.follows)}
 				if strategy, field := m.runStrategy(); slices.Contains(v.rewrites, strategy) {
-					lines = append(lines, "This changes "+field+", which a GitOps tool may revert.")
+					notes = append(notes, impact.Warning.Says("This changes "+field+", which a GitOps tool may revert."))
 				}
-				return lines, nil
+				return notes, nil
 			},
 			Do: func(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
 				client, err := actions.ObjectClient(c)

@@ -2,6 +2,7 @@ package addons
 
 import (
 	"context"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -10,6 +11,7 @@ import (
 	"fathom/actions/loss"
 	"fathom/cluster"
 	"fathom/cluster/typed"
+	"fathom/internal/impact"
 )
 
 // listEndedPods implements [loss.Writes]. A VM that stops or restarts loses its launcher pod, which holds its PVCs.
@@ -32,4 +34,13 @@ func (v verb) listEndedPods(ctx context.Context, c *cluster.Cluster, t actions.T
 
 	check(0, change)
 	return nil
+}
+
+// level is Critical if the guest stops serving.
+func (v verb) level() impact.Level {
+	if slices.Contains([]string{"stop", "restart", "pause"}, v.name) {
+		return impact.Critical
+	}
+
+	return impact.Plan
 }

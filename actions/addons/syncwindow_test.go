@@ -47,9 +47,9 @@ func TestSyncWindows(t *testing.T) {
 
 			rig := testactions.NewRig(t, testactions.Servers{API: api}, Known())
 			preview, err := rig.Preview(t.Context(), rig.Action("argocd.sync"), app, "")
-			unknown := strings.Contains(strings.Join(preview.Lines, " "), "Cannot check the sync windows")
+			unknown := strings.Contains(strings.Join(testactions.Lines(preview), " "), "Cannot check the sync windows")
 			if (err != nil) != (tt.Blocked != "") || unknown != tt.Unknown {
-				t.Errorf("confirmation: %q, %v", preview.Lines, err)
+				t.Errorf("confirmation: %q, %v", testactions.Lines(preview), err)
 			}
 
 			outcome := rig.Act("argocd.sync", "", app)

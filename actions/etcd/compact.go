@@ -11,6 +11,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/keymap"
 )
 
@@ -102,7 +103,7 @@ func planCompact(ctx context.Context, c *cluster.Cluster, t actions.Target, inpu
 	return p, nil
 }
 
-func previewCompact(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
+func previewCompact(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (impact.Notes, error) {
 	p, err := planCompact(ctx, c, t, input)
 	if err != nil {
 		return nil, err
@@ -111,11 +112,11 @@ func previewCompact(ctx context.Context, c *cluster.Cluster, t actions.Target, i
 	if p.compacted > 0 {
 		oldest = fmt.Sprintf("revision %d (the last compaction)", p.compacted)
 	}
-	return []string{
-		fmt.Sprintf("All key history from %s to revision %d will be deleted. Overwritten and deleted values will no longer be readable. Current values are unaffected. The current revision is %d, so the last %d revisions are kept.",
-			oldest, p.rev, p.now, p.now-p.rev),
-		"Watches and paginated lists at older revisions will fail with \"compacted\". Clients will relist, adding load on the API server.",
-		"Kubernetes does not need manual compaction: the API server compacts etcd every 5 minutes. To shrink the database file, defragment the members.",
+	return impact.Notes{
+		impact.Loss.Says(fmt.Sprintf("All key history from %s to revision %d will be deleted. Overwritten and deleted values will no longer be readable. Current values are unaffected. The current revision is %d, so the last %d revisions are kept.",
+			oldest, p.rev, p.now, p.now-p.rev)),
+		impact.Warning.Says("Watches and paginated lists at older revisions will fail with \"compacted\". Clients will relist, adding load on the API server."),
+		impact.Info.Says("Kubernetes does not need manual compaction: the API server compacts etcd every 5 minutes. To shrink the database file, defragment the members."),
 	}, nil
 }
 

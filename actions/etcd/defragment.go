@@ -13,6 +13,7 @@ import (
 	"fathom/actions"
 	"fathom/cluster"
 	"fathom/internal/figure"
+	"fathom/internal/impact"
 	"fathom/keymap"
 )
 
@@ -102,21 +103,21 @@ func about(d time.Duration) string {
 	}
 }
 
-func previewDefragment(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) ([]string, error) {
+func previewDefragment(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) (impact.Notes, error) {
 	q, m, err := planDefragment(ctx, c, t)
 	if err != nil {
 		return nil, err
 	}
 	size, used := m.status.DbSize, m.status.DbSizeInUse
-	lines := []string{
-		fmt.Sprintf("The database on %s will be rewritten (size %s, %s in use). This frees about %s.", m, bytes(size), bytes(used), bytes(max(0, size-used))),
-		fmt.Sprintf("Reads and writes on this member block during defragmentation. Expect %s, or minutes on a slow disk. etcd does not report progress.", about(defragTakes(used))),
-		fmt.Sprintf("Requires up to %s of free disk space for the copy.", bytes(used)),
+	notes := impact.Notes{
+		impact.Plan.Says(fmt.Sprintf("The database on %s will be rewritten (size %s, %s in use). This frees about %s.", m, bytes(size), bytes(used), bytes(max(0, size-used)))),
+		impact.Info.Says(fmt.Sprintf("Reads and writes on this member block during defragmentation. Expect %s, or minutes on a slow disk. etcd does not report progress.", about(defragTakes(used)))),
+		impact.Routine.Says(fmt.Sprintf("Requires up to %s of free disk space for the copy.", bytes(used))),
 	}
 	if q.leader() == m && len(q.voting(false)) > 2 {
-		lines = append(lines, "This member is the leader: transfer leadership first, or all writes will stall and an election will follow.")
+		notes = append(notes, impact.Warning.Says("This member is the leader: transfer leadership first, or all writes will stall and an election will follow."))
 	}
-	return append(lines, q.pauseLines()...), nil
+	return append(notes, q.pauseLines()...), nil
 }
 
 func doDefragment(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {

@@ -9,6 +9,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/keymap"
 )
 
@@ -137,7 +138,7 @@ func planMoveAway(ctx context.Context, c *cluster.Cluster, t actions.Target) (tr
 	return transfer{from: lead, to: to, lag: q.lag(to)}, nil
 }
 
-func previewDefragmentAll(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) ([]string, error) {
+func previewDefragmentAll(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) (impact.Notes, error) {
 	q, err := planDefragmentAll(ctx, c, t)
 	if err != nil {
 		return nil, err
@@ -147,10 +148,10 @@ func previewDefragmentAll(ctx context.Context, c *cluster.Cluster, t actions.Tar
 		free += max(0, m.status.DbSize-m.status.DbSizeInUse)
 		takes += int64(defragTakes(m.status.DbSizeInUse))
 	}
-	return append([]string{
-		fmt.Sprintf("%d members will be defragmented, one at a time: %s. This frees about %s in total and takes %s.",
-			len(q.voting(false)), q.inWords(), bytes(free), about(time.Duration(takes))),
-		"Reads and writes on a member block while it is being defragmented. fathom rechecks all members before each step, and stops if one is unhealthy or unreachable.",
+	return append(impact.Notes{
+		impact.Plan.Says(fmt.Sprintf("%d members will be defragmented, one at a time: %s. This frees about %s in total and takes %s.",
+			len(q.voting(false)), q.inWords(), bytes(free), about(time.Duration(takes)))),
+		impact.Info.Says("Reads and writes on a member block while it is being defragmented. fathom rechecks all members before each step, and stops if one is unhealthy or unreachable."),
 	}, q.pauseLines()...), nil
 }
 
@@ -165,12 +166,12 @@ func (q *quorum) inWords() string {
 }
 
 // pauseLines explain the consequences if the cluster cannot do without a single member.
-func (q *quorum) pauseLines() []string {
+func (q *quorum) pauseLines() impact.Notes {
 	switch len(q.voting(false)) {
 	case 1:
-		return []string{"This is the only member: all API server requests to etcd will block during defragmentation."}
+		return impact.Notes{impact.Critical.Says("This is the only member: all API server requests to etcd will block during defragmentation.")}
 	case 2:
-		return []string{"With only two members, all writes block while either one is unavailable."}
+		return impact.Notes{impact.Critical.Says("With only two members, all writes block while either one is unavailable.")}
 	}
 	return nil
 }

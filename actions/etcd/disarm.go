@@ -10,6 +10,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/keymap"
 )
 
@@ -81,19 +82,19 @@ func (q *quorum) room() error {
 	return nil
 }
 
-func previewDisarm(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) ([]string, error) {
+func previewDisarm(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) (impact.Notes, error) {
 	q, err := planDisarm(ctx, c, t, "")
 	if q == nil || len(q.alarms()) == 0 {
 		return nil, err
 	}
-	var lines []string
+	var notes impact.Notes
 	for _, a := range q.alarms() {
-		lines = append(lines, fmt.Sprintf("The %s alarm on %s will be disarmed%s.", a.Kind, q.whose(a), q.note(a)))
+		notes = append(notes, impact.Plan.Says(fmt.Sprintf("The %s alarm on %s will be disarmed%s.", a.Kind, q.whose(a), q.note(a))))
 	}
 	if len(q.raised(pb.AlarmType_NOSPACE)) > 0 {
-		lines = append(lines, "Once NOSPACE is disarmed, etcd will accept writes again.")
+		notes = append(notes, impact.Plan.Says("Once NOSPACE is disarmed, etcd will accept writes again."))
 	}
-	return lines, err
+	return notes, err
 }
 
 // note returns anything remarkable about the member that an alarm concerns.

@@ -14,6 +14,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/keymap"
 )
 
@@ -185,23 +186,23 @@ func leaseLine(kv *mvccpb.KeyValue) string {
 }
 
 // beneath explains why it is dangerous to write to etcd behind the API server's back.
-func beneath(c *cluster.Cluster, t actions.Target, deleting bool) []string {
+func beneath(c *cluster.Cluster, t actions.Target, deleting bool) impact.Notes {
 	switch {
 	case t.Name == compactRevKey:
-		return []string{"The API servers use this key to coordinate compaction every 5 minutes. Changing or deleting the key causes one compaction to be repeated or skipped."}
+		return impact.Notes{impact.Warning.Says("The API servers use this key to coordinate compaction every 5 minutes. Changing or deleting the key causes one compaction to be repeated or skipped.")}
 	case !ofKubernetes(c, t.Name):
 		return nil
 	}
-	lines := []string{"This key belongs to Kubernetes. Changing it bypasses the API server: no admission, validation, authorization or audit logging."}
+	notes := impact.Notes{impact.Warning.Says("This key belongs to Kubernetes. Changing it bypasses the API server: no admission, validation, authorization or audit logging.")}
 	if deleting {
-		return append(lines, "Finalizers and graceful termination are skipped, and dependents are garbage-collected later, if at all. "+
-			"The object disappears from controllers and API server caches. Use kubectl delete instead if possible.")
+		return append(notes, impact.Warning.Says("Finalizers and graceful termination are skipped, and dependents are garbage-collected later, if at all. "+
+			"The object disappears from controllers and API server caches. Use kubectl delete instead if possible."))
 	}
-	return append(lines, "API servers will serve the new value immediately, with its revision as resourceVersion. "+
-		"An undecodable value breaks every list request for that kind, which stalls controllers.")
+	return append(notes, impact.Warning.Says("API servers will serve the new value immediately, with its revision as resourceVersion. "+
+		"An undecodable value breaks every list request for that kind, which stalls controllers."))
 }
 
-func previewPutKey(ctx context.Context, c *cluster.Cluster, t actions.Target, value string) ([]string, error) {
+func previewPutKey(ctx context.Context, c *cluster.Cluster, t actions.Target, value string) (impact.Notes, error) {
 	switch {
 	case t.Name == "":
 		return nil, &actions.Refusal{Reason: "the key name must not be empty"}
@@ -211,8 +212,8 @@ func previewPutKey(ctx context.Context, c *cluster.Cluster, t actions.Target, va
 	if _, err := previewKey(ctx, c, t); err != nil {
 		return nil, err
 	}
-	return append([]string{
-		fmt.Sprintf("%s will be created in etcd with no lease (value size: %s).", t, bytes(int64(len(value)))),
+	return append(impact.Notes{
+		impact.Plan.Says(fmt.Sprintf("%s will be created in etcd with no lease (value size: %s).", t, bytes(int64(len(value))))),
 	}, beneath(c, t, false)...), nil
 }
 
@@ -231,7 +232,7 @@ func doPutKey(ctx context.Context, c *cluster.Cluster, r actions.Request) (strin
 	return fmt.Sprintf("%s was created at revision %d (%s)", r.Target, at, bytes(int64(len(r.Input)))), nil
 }
 
-func previewEditKey(ctx context.Context, c *cluster.Cluster, t actions.Target, value string) ([]string, error) {
+func previewEditKey(ctx context.Context, c *cluster.Cluster, t actions.Target, value string) (impact.Notes, error) {
 	kv, err := previewKey(ctx, c, t)
 	if err != nil {
 		return nil, err
@@ -242,9 +243,9 @@ func previewEditKey(ctx context.Context, c *cluster.Cluster, t actions.Target, v
 	if gobytes.Equal(kv.Value, []byte(value)) {
 		return nil, &actions.Refusal{Reason: "the value has not changed: nothing to write"}
 	}
-	return append([]string{
-		fmt.Sprintf("The value of %s will be replaced: size %s before, %s after.", t, bytes(int64(len(kv.Value))), bytes(int64(len(value)))),
-		fmt.Sprintf("Your edit is based on revision %d. The key has been written %s. Saving will fail if the key changes in the meantime. %s", kv.ModRevision, times(kv.Version), leaseLine(kv)),
+	return append(impact.Notes{
+		impact.Plan.Says(fmt.Sprintf("The value of %s will be replaced: size %s before, %s after.", t, bytes(int64(len(kv.Value))), bytes(int64(len(value))))),
+		impact.Routine.Says(fmt.Sprintf("Your edit is based on revision %d. The key has been written %s. Saving will fail if the key changes in the meantime. %s", kv.ModRevision, times(kv.Version), leaseLine(kv))),
 	}, beneath(c, t, false)...), nil
 }
 
@@ -277,7 +278,7 @@ func doEditKey(ctx context.Context, c *cluster.Cluster, r actions.Request) (stri
 	return fmt.Sprintf("%s was written at revision %d (previously %d), size %s%s", r.Target, at, rev, bytes(int64(len(r.Input))), kept), nil
 }
 
-func previewDeleteKey(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) ([]string, error) {
+func previewDeleteKey(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) (impact.Notes, error) {
 	kv, err := previewKey(ctx, c, t)
 	if err != nil {
 		return nil, err
@@ -285,10 +286,10 @@ func previewDeleteKey(ctx context.Context, c *cluster.Cluster, t actions.Target,
 	if kv == nil {
 		return nil, &actions.Refusal{Reason: t.String() + " does not exist: nothing to delete"}
 	}
-	return append([]string{
-		fmt.Sprintf("%s will be deleted (%s). The key was created at revision %d and written %s, last at revision %d.",
-			t, bytes(int64(len(kv.Value))), kv.CreateRevision, times(kv.Version), kv.ModRevision),
-		"The deletion will fail if the key changes in the meantime. Its history stays readable until the next compaction.",
+	return append(impact.Notes{
+		impact.Plan.Says(fmt.Sprintf("%s will be deleted (%s). The key was created at revision %d and written %s, last at revision %d.",
+			t, bytes(int64(len(kv.Value))), kv.CreateRevision, times(kv.Version), kv.ModRevision)),
+		impact.Routine.Says("The deletion will fail if the key changes in the meantime. Its history stays readable until the next compaction."),
 	}, beneath(c, t, true)...), nil
 }
 

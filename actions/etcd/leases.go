@@ -12,6 +12,7 @@ import (
 	"fathom/actions"
 	"fathom/cluster"
 	"fathom/internal/figure"
+	"fathom/internal/impact"
 	"fathom/keymap"
 )
 
@@ -49,7 +50,7 @@ func readLease(ctx context.Context, c *cluster.Cluster, id int64) (*pb.LeaseTime
 		})
 }
 
-func previewRevokeLease(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) ([]string, error) {
+func previewRevokeLease(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) (impact.Notes, error) {
 	id, err := leaseID(t)
 	if err != nil {
 		return nil, err
@@ -63,8 +64,8 @@ func previewRevokeLease(ctx context.Context, c *cluster.Cluster, t actions.Targe
 	case l == nil:
 		return nil, actions.Refuse("lease %x has already expired or been revoked", id)
 	}
-	lines := []string{fmt.Sprintf("Lease %x (%d s remaining, granted TTL %d s) will be revoked, deleting %s immediately.",
-		id, l.TTL, l.GrantedTTL, figure.Plural(len(l.Keys), "key"))}
+	notes := impact.Notes{impact.Plan.Says(fmt.Sprintf("Lease %x (%d s remaining, granted TTL %d s) will be revoked, deleting %s immediately.",
+		id, l.TTL, l.GrantedTTL, figure.Plural(len(l.Keys), "key")))}
 	kubernetes := 0
 	for i, k := range l.Keys {
 		if ofKubernetes(c, string(k)) {
@@ -72,15 +73,15 @@ func previewRevokeLease(ctx context.Context, c *cluster.Cluster, t actions.Targe
 		}
 		switch {
 		case i < maxLeaseKeys:
-			lines = append(lines, "  "+string(k))
+			notes = append(notes, impact.Plan.Says("  "+string(k)))
 		case i == maxLeaseKeys:
-			lines = append(lines, fmt.Sprintf("  and %d more", len(l.Keys)-maxLeaseKeys))
+			notes = append(notes, impact.Plan.Says(fmt.Sprintf("  and %d more", len(l.Keys)-maxLeaseKeys)))
 		}
 	}
 	if kubernetes > 0 {
-		lines = append(lines, fmt.Sprintf("This includes %s owned by Kubernetes. The API server is bypassed: no finalizers, no audit logging.", figure.Plural(kubernetes, "key")))
+		notes = append(notes, impact.Warning.Says(fmt.Sprintf("This includes %s owned by Kubernetes. The API server is bypassed: no finalizers, no audit logging.", figure.Plural(kubernetes, "key"))))
 	}
-	return append(lines, "The lease holder will lose its lock, leadership or service registration. Keys attached in the meantime are also deleted."), nil
+	return append(notes, impact.Warning.Says("The lease holder will lose its lock, leadership or service registration. Keys attached in the meantime are also deleted.")), nil
 }
 
 func doRevokeLease(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {

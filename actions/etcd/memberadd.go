@@ -11,6 +11,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/keymap"
 )
 
@@ -68,20 +69,20 @@ func planAddLearner(ctx context.Context, c *cluster.Cluster, t actions.Target, i
 	return q, name, urls, err
 }
 
-func previewAddLearner(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
+func previewAddLearner(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (impact.Notes, error) {
 	q, name, urls, err := planAddLearner(ctx, c, t, input)
 	if err != nil {
 		return nil, err
 	}
-	lines := []string{
-		fmt.Sprintf("%s will be added as a learner at %s: it replicates all data, but does not vote or count toward quorum.", name, strings.Join(urls, ", ")),
-		"The start command is shown next: run it on the new host with an empty data directory. Promote the learner (p) once it has caught up.",
-		"The leader first sends a snapshot, which adds disk and network load if the database is large.",
+	notes := impact.Notes{
+		impact.Plan.Says(fmt.Sprintf("%s will be added as a learner at %s: it replicates all data, but does not vote or count toward quorum.", name, strings.Join(urls, ", "))),
+		impact.Routine.Says("The start command is shown next: run it on the new host with an empty data directory. Promote the learner (p) once it has caught up."),
+		impact.Routine.Says("The leader first sends a snapshot, which adds disk and network load if the database is large."),
 	}
 	if s := q.scheme(); s != "" && !strings.HasPrefix(urls[0], s+"://") {
-		lines = append(lines, fmt.Sprintf("Check the URL scheme: the other members' peer URLs use %s://.", s))
+		notes = append(notes, impact.Warning.Says(fmt.Sprintf("Check the URL scheme: the other members' peer URLs use %s://.", s)))
 	}
-	return lines, nil
+	return notes, nil
 }
 
 func doAddLearner(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {

@@ -11,6 +11,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/loss"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/keymap"
 )
 
@@ -48,20 +49,20 @@ func planPromote(ctx context.Context, c *cluster.Cluster, t actions.Target) (*qu
 	return q, m, err
 }
 
-func previewPromote(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) ([]string, error) {
+func previewPromote(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) (impact.Notes, error) {
 	q, m, err := planPromote(ctx, c, t)
 	if err != nil {
 		return nil, err
 	}
 	n := len(q.voting(false)) + 1
-	lines := []string{
-		fmt.Sprintf("%s (%s behind) will become a voting member: quorum will be %[4]d of %[3]d voters (failure tolerance: %[5]d).", m, entries(q.lag(m)), n, cluster.Majority(n), n-cluster.Majority(n)),
-		"A voting member cannot be demoted to learner, only removed.",
+	notes := impact.Notes{
+		impact.Plan.Says(fmt.Sprintf("%s (%s behind) will become a voting member: quorum will be %[4]d of %[3]d voters (failure tolerance: %[5]d).", m, entries(q.lag(m)), n, cluster.Majority(n), n-cluster.Majority(n))),
+		impact.Info.Says("A voting member cannot be demoted to learner, only removed."),
 	}
 	if n%2 == 0 {
-		lines = append(lines, fmt.Sprintf("%d voters have the same failure tolerance as %d: add another member.", n, n-1))
+		notes = append(notes, impact.Warning.Says(fmt.Sprintf("%d voters have the same failure tolerance as %d: add another member.", n, n-1)))
 	}
-	return lines, nil
+	return notes, nil
 }
 
 func doPromote(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
@@ -134,29 +135,29 @@ func planRemove(ctx context.Context, c *cluster.Cluster, t actions.Target, overr
 	return p, nil
 }
 
-func previewRemove(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) ([]string, error) {
+func previewRemove(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) (impact.Notes, error) {
 	p, err := planRemove(ctx, c, t, "")
 	if p.m == nil {
 		return nil, err
 	}
 	if p.m.learner {
-		return []string{fmt.Sprintf("%s will be removed. Removing a learner does not affect quorum.", p.m)}, err
+		return impact.Notes{impact.Plan.Says(fmt.Sprintf("%s will be removed. Removing a learner does not affect quorum.", p.m))}, err
 	}
-	lines := []string{
-		fmt.Sprintf("%s will be removed, leaving %d voters (quorum %d, %d healthy): %s.",
-			p.m, p.voters, cluster.Majority(p.voters), p.well, mayFail(p.well-cluster.Majority(p.voters))),
-		"The member's etcd process will exit. Wipe its data directory before adding the host again.",
+	notes := impact.Notes{
+		impact.Warning.Says(fmt.Sprintf("%s will be removed, leaving %d voters (quorum %d, %d healthy): %s.",
+			p.m, p.voters, cluster.Majority(p.voters), p.well, mayFail(p.well-cluster.Majority(p.voters)))),
+		impact.Info.Says("The member's etcd process will exit. Wipe its data directory before adding the host again."),
 	}
 	if p.q.leader() == p.m {
-		lines = append(lines, "This member is the leader: writes will block until a new leader is elected. Transfer leadership first.")
+		notes = append(notes, impact.Warning.Says("This member is the leader: writes will block until a new leader is elected. Transfer leadership first."))
 	}
 	if p.m.status == nil {
-		lines = append(lines, fmt.Sprintf("The member is unreachable (%v).", p.m.err))
+		notes = append(notes, impact.Info.Says(fmt.Sprintf("The member is unreachable (%v).", p.m.err)))
 	}
 	if p.voters%2 == 0 {
-		lines = append(lines, fmt.Sprintf("%d voters have the same failure tolerance as %d: add another member soon.", p.voters, p.voters-1))
+		notes = append(notes, impact.Warning.Says(fmt.Sprintf("%d voters have the same failure tolerance as %d: add another member soon.", p.voters, p.voters-1)))
 	}
-	return lines, err
+	return notes, err
 }
 
 func mayFail(n int) string {
@@ -240,19 +241,19 @@ func planUpdatePeers(ctx context.Context, c *cluster.Cluster, t actions.Target, 
 	return q, m, urls, err
 }
 
-func previewUpdatePeers(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
+func previewUpdatePeers(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (impact.Notes, error) {
 	q, m, urls, err := planUpdatePeers(ctx, c, t, input)
 	if err != nil {
 		return nil, err
 	}
-	lines := []string{
-		fmt.Sprintf("The peer URLs of %s will be %s (currently %s).", m, strings.Join(urls, ", "), strings.Join(m.peers, ", ")),
-		"Peers will use the new URL immediately. The member must listen on it (--listen-peer-urls, with a matching certificate). A wrong URL isolates the member until corrected.",
+	notes := impact.Notes{
+		impact.Plan.Says(fmt.Sprintf("The peer URLs of %s will be %s (currently %s).", m, strings.Join(urls, ", "), strings.Join(m.peers, ", "))),
+		impact.Warning.Says("Peers will use the new URL immediately. The member must listen on it (--listen-peer-urls, with a matching certificate). A wrong URL isolates the member until corrected."),
 	}
 	if s := q.scheme(); s != "" && !strings.HasPrefix(urls[0], s+"://") {
-		lines = append(lines, fmt.Sprintf("Check the URL scheme: the current peer URLs use %s://.", s))
+		notes = append(notes, impact.Warning.Says(fmt.Sprintf("Check the URL scheme: the current peer URLs use %s://.", s)))
 	}
-	return lines, nil
+	return notes, nil
 }
 
 // lostByWrongPeers says so if a wrong URL costs the quorum. Without one, the URL cannot be corrected either.

@@ -10,6 +10,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/keymap"
 )
 
@@ -57,7 +58,7 @@ func planTransfer(ctx context.Context, c *cluster.Cluster, t actions.Target) (tr
 	return transfer{from: lead, to: to, lag: q.lag(to)}, nil
 }
 
-func previewMoveLeader(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) ([]string, error) {
+func previewMoveLeader(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) (impact.Notes, error) {
 	p, err := planTransfer(ctx, c, t)
 	if err != nil {
 		return nil, err
@@ -65,9 +66,9 @@ func previewMoveLeader(ctx context.Context, c *cluster.Cluster, t actions.Target
 	if p.from == nil {
 		return nil, actions.Refuse("%s is already the leader", p.to)
 	}
-	return []string{
-		fmt.Sprintf("Leadership (term %d) will move from %s to %s.", p.from.status.RaftTerm, p.from, p.to),
-		fmt.Sprintf("The target member is %s behind. Writes block during the transfer: usually milliseconds, at most an election timeout. Some writes may fail and be retried.", entries(p.lag)),
+	return impact.Notes{
+		impact.Plan.Says(fmt.Sprintf("Leadership (term %d) will move from %s to %s.", p.from.status.RaftTerm, p.from, p.to)),
+		impact.Info.Says(fmt.Sprintf("The target member is %s behind. Writes block during the transfer: usually milliseconds, at most an election timeout. Some writes may fail and be retried.", entries(p.lag))),
 	}, nil
 }
 

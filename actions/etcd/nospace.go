@@ -12,6 +12,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/internal/run"
 	"fathom/keymap"
 )
@@ -64,13 +65,13 @@ func planNospace(ctx context.Context, c *cluster.Cluster, t actions.Target) (rec
 	return p, err
 }
 
-func previewNospace(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) ([]string, error) {
+func previewNospace(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) (impact.Notes, error) {
 	p, err := planNospace(ctx, c, t)
 	if err != nil {
 		return nil, err
 	}
 	q := p.q
-	lines := []string{"A database has reached its quota, so etcd and the API server are rejecting all writes; reads and deletes still work. The API server cannot recover on its own, because its compaction requires a write."}
+	notes := impact.Notes{impact.Critical.Says("A database has reached its quota, so etcd and the API server are rejecting all writes; reads and deletes still work. The API server cannot recover on its own, because its compaction requires a write.")}
 	var takes time.Duration
 	full := false
 	for _, m := range q.order() {
@@ -79,23 +80,23 @@ func previewNospace(ctx context.Context, c *cluster.Cluster, t actions.Target, _
 		if m.status.DbSizeQuota > 0 {
 			quota = "quota " + bytes(m.status.DbSizeQuota)
 		}
-		lines = append(lines, fmt.Sprintf("%s: size %s, %s, in use %s.", m, bytes(m.status.DbSize), quota, bytes(m.status.DbSizeInUse)))
+		notes = append(notes, impact.Plan.Says(fmt.Sprintf("%s: size %s, %s, in use %s.", m, bytes(m.status.DbSize), quota, bytes(m.status.DbSizeInUse))))
 		full = full || m.status.DbSizeQuota > 0 && float64(m.status.DbSizeInUse) > roomBelow*float64(m.status.DbSizeQuota)
 	}
 	if full {
-		lines = append(lines, "Compaction may not free enough space. In that case recovery stops before disarming, and you must delete keys (still allowed) or raise --quota-backend-bytes.")
+		notes = append(notes, impact.Warning.Says("Compaction may not free enough space. In that case recovery stops before disarming, and you must delete keys (still allowed) or raise --quota-backend-bytes."))
 	}
 	if p.rev > p.compacted {
-		lines = append(lines, fmt.Sprintf("1. Compact at revision %d (current): all history is deleted, current values are kept, and lagging watches restart.", p.rev))
+		notes = append(notes, impact.Plan.Says(fmt.Sprintf("1. Compact at revision %d (current): all history is deleted, current values are kept, and lagging watches restart.", p.rev)))
 	} else {
-		lines = append(lines, "1. There is no history left to compact.")
+		notes = append(notes, impact.Plan.Says("1. There is no history left to compact."))
 	}
-	lines = append(lines,
-		fmt.Sprintf("2. Defragment %s. Members will be unavailable one at a time. This takes %s in total.", q.inWords(), about(takes)),
-		"3. Disarm NOSPACE, if every database is below 90 % of its quota by then.",
-		fmt.Sprintf("4. Write and delete a test key under %s to verify that etcd accepts writes.", WriteCheckPrefix),
-		"Recovery stops at the first failed step. Afterwards, check what filled the database (:space).")
-	return append(lines, q.pauseLines()...), nil
+	notes = append(notes,
+		impact.Plan.Says(fmt.Sprintf("2. Defragment %s. Members will be unavailable one at a time. This takes %s in total.", q.inWords(), about(takes))),
+		impact.Plan.Says("3. Disarm NOSPACE, if every database is below 90 % of its quota by then."),
+		impact.Plan.Says(fmt.Sprintf("4. Write and delete a test key under %s to verify that etcd accepts writes.", WriteCheckPrefix)),
+		impact.Routine.Says("Recovery stops at the first failed step. Afterwards, check what filled the database (:space)."))
+	return append(notes, q.pauseLines()...), nil
 }
 
 func (p recovery) steps(r actions.Request, wait time.Duration) []actions.Step {

@@ -200,7 +200,7 @@ func testDisarm(t *testing.T) {
 	r := newRig(t, testactions.Servers{Etcd: etcd})
 	target := etcd.ClusterTarget()
 	preview, err := r.Preview(t.Context(), r.Action("etcd.disarm"), target, "")
-	lines := preview.Lines
+	lines := testactions.Lines(preview)
 	var refusal *actions.Refusal
 	if !errors.As(err, &refusal) || refusal.Override != overrideCorrupt {
 		t.Fatalf("CORRUPT: %v", err)
@@ -308,7 +308,7 @@ func testRemove(t *testing.T) {
 	testactions.WantContains(t, r.Previewed("members.remove", "", etcd.Target(1)), "leaving 2 voters (quorum 2", "This member is the leader", "no failure can be tolerated")
 	etcd.Members[2].Server.Stop()
 	preview, err := r.Preview(t.Context(), r.Action("members.remove"), etcd.Target(2), "")
-	lines := preview.Lines
+	lines := testactions.Lines(preview)
 	var refusal *actions.Refusal
 	if !errors.As(err, &refusal) || refusal.Override == "" || len(lines) == 0 {
 		t.Fatalf("removing one of two healthy members: %v, %v", lines, err)

@@ -19,6 +19,7 @@ import (
 	"fathom/actions/journal"
 	"fathom/backup/snapfile"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/internal/private"
 	"fathom/keymap"
 )
@@ -167,36 +168,36 @@ func planSnapshot(ctx context.Context, c *cluster.Cluster, t actions.Target, inp
 	return p, nil
 }
 
-func previewSnapshot(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
+func previewSnapshot(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (impact.Notes, error) {
 	p, err := planSnapshot(ctx, c, t, input)
 	if err != nil {
 		return nil, err
 	}
 	st := p.m.status
-	lines := []string{
-		fmt.Sprintf("A snapshot of %s (revision %d or later, %s) will be saved to %s (%s free).",
-			p.m, st.GetHeader().GetRevision(), bytes(st.DbSize), p.file, bytes(p.room)),
-		"The file will contain all etcd data, including every Secret (in plaintext, unless encryption at rest is enabled). Only you can read the file (mode 0600). Protect it like a private key.",
-		"The member reads its whole database from disk, and keeps serving requests. Nothing in the cluster changes.",
+	notes := impact.Notes{
+		impact.Plan.Says(fmt.Sprintf("A snapshot of %s (revision %d or later, %s) will be saved to %s (%s free).",
+			p.m, st.GetHeader().GetRevision(), bytes(st.DbSize), p.file, bytes(p.room))),
+		impact.Info.Says("The file will contain all etcd data, including every Secret (in plaintext, unless encryption at rest is enabled). Only you can read the file (mode 0600). Protect it like a private key."),
+		impact.Routine.Says("The member reads its whole database from disk, and keeps serving requests. Nothing in the cluster changes."),
 	}
 	if p.force {
-		lines = append(lines, "Any existing file with that name will be replaced once the new snapshot is complete.")
+		notes = append(notes, impact.Warning.Says("Any existing file with that name will be replaced once the new snapshot is complete."))
 	}
 	if as := p.q.raised(pb.AlarmType_CORRUPT); len(as) > 0 {
-		lines = append(lines, fmt.Sprintf("CORRUPT alarm on %s. This member's data may also be corrupt: compare member hashes (:consistency) before relying on the snapshot.",
-			p.q.whose(as[0])))
+		notes = append(notes, impact.Warning.Says(fmt.Sprintf("CORRUPT alarm on %s. This member's data may also be corrupt: compare member hashes (:consistency) before relying on the snapshot.",
+			p.q.whose(as[0]))))
 	}
 	switch lead := p.q.leader(); {
 	case lead == nil:
-		lines = append(lines, "No leader is reachable: the snapshot may be missing recent writes.")
+		notes = append(notes, impact.Warning.Says("No leader is reachable: the snapshot may be missing recent writes."))
 	case lead == p.m && len(p.q.followers()) > 0:
-		lines = append(lines, "This member is the leader: a snapshot from a follower is equivalent and less disruptive.")
+		notes = append(notes, impact.Info.Says("This member is the leader: a snapshot from a follower is equivalent and less disruptive."))
 	case p.q.apart(p.m):
-		lines = append(lines, "This member has no contact with the leader: the snapshot will be missing all writes since the member disconnected. Choose another member.")
+		notes = append(notes, impact.Warning.Says("This member has no contact with the leader: the snapshot will be missing all writes since the member disconnected. Choose another member."))
 	case p.q.lag(p.m) > maxLag:
-		lines = append(lines, fmt.Sprintf("This member is %s behind: the snapshot will not include the unapplied entries.", entries(p.q.lag(p.m))))
+		notes = append(notes, impact.Warning.Says(fmt.Sprintf("This member is %s behind: the snapshot will not include the unapplied entries.", entries(p.q.lag(p.m)))))
 	}
-	return lines, nil
+	return notes, nil
 }
 
 // doSnapshot saves the snapshot. It removes the file after an error, so the outcome is never unknown.

@@ -14,6 +14,7 @@ import (
 	"fathom/actions/filecopy"
 	"fathom/actions/kube"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/internal/run"
 )
 
@@ -24,17 +25,17 @@ func CopyFiles(until context.Context, g *run.Group, files filecopy.Copy, p *file
 		ID: "pods.copy", Title: "Copy files", Verb: "create", Subresource: "exec", Risk: actions.Reversible, Unasked: !files.Up, Resources: []string{"pods"},
 		Permission: func(t actions.Target) []actions.Permission { return connecting(t, "exec") },
 		Input:      &actions.Input{Prompt: "Files", Initial: func(actions.Target) string { return files.String() }, Check: func(actions.Target, string) error { return nil }},
-		Preview: func(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) ([]string, error) {
+		Preview: func(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) (impact.Notes, error) {
 			if !files.Up {
-				return []string{"Copy " + files.String()}, nil
+				return impact.Notes{impact.Plan.Says("Copy " + files.String())}, nil
 			}
 			pod, err := kube.GetPod(ctx, c, t)
 			if err != nil {
 				return nil, err
 			}
-			return []string{
-				fmt.Sprintf("%s will be uploaded from this machine to %s in container %s.", files.Local, files.Remote, containerOf(pod, files.Container).Name),
-				"Anyone with access to the pod can read the uploaded files. Existing files are never overwritten.",
+			return impact.Notes{
+				impact.Plan.Says(fmt.Sprintf("%s will be uploaded from this machine to %s in container %s.", files.Local, files.Remote, containerOf(pod, files.Container).Name)),
+				impact.Info.Says("Anyone with access to the pod can read the uploaded files. Existing files are never overwritten."),
 			}, nil
 		},
 		Timeout: 24 * time.Hour,

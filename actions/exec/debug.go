@@ -12,6 +12,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/kube"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/internal/ownership"
 )
 
@@ -28,7 +29,7 @@ func DebugPod(container, image string) actions.Action {
 			Initial: func(actions.Target) string { return image },
 			Check:   func(_ actions.Target, s string) error { _, _, err := parseDebug(s); return err },
 		},
-		Preview: func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
+		Preview: func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (impact.Notes, error) {
 			return previewDebug(ctx, c, t, container, input)
 		},
 		Do: func(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
@@ -94,7 +95,7 @@ func parseDebug(input string) (image string, p profile, err error) {
 	return "", p, fmt.Errorf("expected IMAGE [PROFILE], where PROFILE is one of %s", strings.Join(profileNames(), ", "))
 }
 
-func previewDebug(ctx context.Context, c *cluster.Cluster, t actions.Target, container, input string) ([]string, error) {
+func previewDebug(ctx context.Context, c *cluster.Cluster, t actions.Target, container, input string) (impact.Notes, error) {
 	image, p, err := parseDebug(input)
 	if err != nil {
 		return nil, err
@@ -104,10 +105,10 @@ func previewDebug(ctx context.Context, c *cluster.Cluster, t actions.Target, con
 	if err != nil {
 		return nil, actions.Refuse("%s", actions.Judge(err).Message)
 	}
-	return []string{
-		fmt.Sprintf("A shell will open in a new ephemeral container (image %s) in %s. %s", image, t, p.may),
-		fmt.Sprintf("The shell shares the process namespace of container %s, whose files are under /proc/1/root.", e.TargetContainerName),
-		"Ephemeral containers cannot be removed: this one stops when you exit the shell, and stays listed until the pod is deleted.",
+	return impact.Notes{
+		impact.Plan.Says(fmt.Sprintf("A shell will open in a new ephemeral container (image %s) in %s. %s", image, t, p.may)),
+		impact.Routine.Says(fmt.Sprintf("The shell shares the process namespace of container %s, whose files are under /proc/1/root.", e.TargetContainerName)),
+		impact.Info.Says("Ephemeral containers cannot be removed: this one stops when you exit the shell, and stays listed until the pod is deleted."),
 	}, nil
 }
 

@@ -41,7 +41,7 @@ func TestDebugContainer(t *testing.T) {
 		a := DebugPod("", "busybox")
 		preview, err := r.Preview(t.Context(), a, testactions.PodTarget(), input)
 		testactions.Must(t, err)
-		lines := preview.Lines
+		lines := testactions.Lines(preview)
 		testactions.WantContains(t, strings.Join(lines, "\n"), "tools:1", "Pod shop/cart-0", "container app", "until the pod is deleted")
 		sent := api.Writes()
 		if last := sent[len(sent)-1]; !strings.Contains(last.Query, "dryRun=All") {
@@ -155,7 +155,7 @@ func TestNodeShell(t *testing.T) {
 	r := newRig(t, testactions.Servers{API: api})
 	preview, err := r.Preview(t.Context(), NodeShell("busybox"), testactions.NodeTarget(), "tools:1")
 	testactions.Must(t, err)
-	lines := preview.Lines
+	lines := testactions.Lines(preview)
 	testactions.WantContains(t, strings.Join(lines, "\n"), "root on Node node-1", "privileged pod with image tools:1", "the Job terminates after 5 minutes")
 	o := r.RunAll(NodeShell("busybox"), "tools:1", testactions.NodeTarget())[0]
 	sent := api.Writes()

@@ -19,6 +19,7 @@ import (
 	"fathom/actions/kube"
 	"fathom/cluster"
 	"fathom/cluster/typed"
+	"fathom/internal/impact"
 	"fathom/internal/nodetype"
 	"fathom/internal/run"
 )
@@ -73,7 +74,7 @@ func NodeShell(image string) actions.Action {
 
 func nodeJob(auditID string) string { return "fathom-shell-" + auditID[:min(8, len(auditID))] }
 
-func previewNodeShell(ctx context.Context, c *cluster.Cluster, t actions.Target, image string) ([]string, error) {
+func previewNodeShell(ctx context.Context, c *cluster.Cluster, t actions.Target, image string) (impact.Notes, error) {
 	node, err := kube.GetNode(ctx, c, t)
 	if err != nil {
 		return nil, err
@@ -87,17 +88,17 @@ func previewNodeShell(ctx context.Context, c *cluster.Cluster, t actions.Target,
 	if err := createNodeJob(ctx, c, actions.DryRun(t, image)); err != nil {
 		return nil, actions.Refuse("%s", actions.Judge(err).Message)
 	}
-	lines := []string{
-		fmt.Sprintf("You will be root on %s, with full control of the node and its pods.", t),
-		fmt.Sprintf("A Job in namespace %s will run a privileged pod with image %s. The Job is deleted when you exit the shell. If fathom is killed, the Job terminates after %.0f minutes.",
-			nodeShellNamespace, image, aloneFor.Minutes()),
+	notes := impact.Notes{
+		impact.Warning.Says(fmt.Sprintf("You will be root on %s, with full control of the node and its pods.", t)),
+		impact.Plan.Says(fmt.Sprintf("A Job in namespace %s will run a privileged pod with image %s. The Job is deleted when you exit the shell. If fathom is killed, the Job terminates after %.0f minutes.",
+			nodeShellNamespace, image, aloneFor.Minutes())),
 	}
 	for _, s := range node.Status.Conditions {
 		if s.Type == corev1.NodeReady && s.Status != corev1.ConditionTrue {
-			lines = append(lines, "The node is not ready, so the pod may not start.")
+			notes = append(notes, impact.Warning.Says("The node is not ready, so the pod may not start."))
 		}
 	}
-	return lines, nil
+	return notes, nil
 }
 
 func doNodeShell(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {

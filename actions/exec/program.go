@@ -9,13 +9,14 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/impact"
 )
 
 // Helm is a change of a release that the user's own helm carries out. Rules for plugins apply to it too.
 type Helm struct {
-	Storage  string   // the resource that has the revisions; empty: secrets
-	Says     []string // what will happen
-	Destroys bool     // data are lost that no revision has
+	Storage  string       // the resource that has the revisions; empty: secrets
+	Says     impact.Notes // what will happen
+	Destroys bool         // data are lost that no revision has
 	Argv     []string
 	Run      func(context.Context) error
 }
@@ -32,28 +33,29 @@ func (h Helm) Uninstall() actions.Action {
 
 // action runs a command of helm. verb is what that does with the revisions of the release; only the chart knows what else it needs.
 func (h Helm) action(command, title, verb string) actions.Action {
-	a := Program(command, title, strings.Join(h.Argv, " "), "releases", verb == "delete" || h.Destroys, func(ctx context.Context) (string, error) {
+	line := strings.Join(h.Argv, " ")
+	a := Program(command, title, line, "releases", verb == "delete" || h.Destroys, func(ctx context.Context) (string, error) {
 		return "helm " + command + " succeeded", h.Run(ctx)
 	})
-	runs := a.Preview
 	a.ID = "helm." + command
 	a.Permission = func(t actions.Target) []actions.Permission {
 		return []actions.Permission{{Verb: verb, Resource: cmp.Or(h.Storage, "secrets"), Namespace: t.Namespace}}
 	}
-	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
-		lines, err := runs(ctx, c, t, input)
-		return slices.Concat(h.Says, lines), err
+	a.Preview = func(context.Context, *cluster.Cluster, actions.Target, string) (impact.Notes, error) {
+		return append(slices.Clone(h.Says), impact.Routine.Says(runsLocally+line)), nil
 	}
 	return a
 }
+
+const runsLocally = "This command runs on your machine: "
 
 // Program returns the action that starts a program of the user's for an object. line is what it runs, as untrusted text.
 // run runs it and says what came of it.
 func Program(name, title, line, resource string, dangerous bool, run func(context.Context) (string, error)) actions.Action {
 	a := actions.Action{
 		ID: "plugin." + name, Title: title, Verb: "plugin", Resources: []string{resource}, Timeout: longestProgram,
-		Preview: func(_ context.Context, c *cluster.Cluster, _ actions.Target, _ string) ([]string, error) {
-			return []string{"This command runs on your machine: " + line}, nil
+		Preview: func(_ context.Context, c *cluster.Cluster, _ actions.Target, _ string) (impact.Notes, error) {
+			return impact.Notes{impact.Plan.Says(runsLocally + line)}, nil
 		},
 		Do: func(ctx context.Context, c *cluster.Cluster, _ actions.Request) (string, error) {
 			if c.ReadOnly() {

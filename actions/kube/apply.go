@@ -21,6 +21,7 @@ import (
 	"fathom/cluster"
 	"fathom/internal/diff/changes"
 	"fathom/internal/diff/edits"
+	"fathom/internal/impact"
 	"fathom/internal/manifests"
 )
 
@@ -121,7 +122,7 @@ func (p *Apply) Action() actions.Action {
 			}
 			return out
 		},
-		Preview: func(ctx context.Context, c *cluster.Cluster, _ actions.Target, _ string) ([]string, error) {
+		Preview: func(ctx context.Context, c *cluster.Cluster, _ actions.Target, _ string) (impact.Notes, error) {
 			return p.preview(ctx, c)
 		},
 		Steps: func(_ context.Context, _ *cluster.Cluster, _ actions.Request) (steps []actions.Step, err error) {
@@ -180,7 +181,7 @@ func (p *Apply) try(ctx context.Context, c *cluster.Cluster) []tryResult {
 }
 
 // preview finds out what would change, and who manages these fields.
-func (p *Apply) preview(ctx context.Context, c *cluster.Cluster) (lines []string, err error) {
+func (p *Apply) preview(ctx context.Context, c *cluster.Cluster) (notes impact.Notes, err error) {
 	tried := make([]packed, len(p.all))
 	var owned []string
 	same := 0
@@ -188,14 +189,15 @@ func (p *Apply) preview(ctx context.Context, c *cluster.Cluster) (lines []string
 	for i, o := range p.all {
 		e, err := results[i].packed, results[i].err
 		if o.repeated {
-			lines = append(lines, fmt.Sprintf("%s is defined more than once: the last definition is used (%s).", o.Target, o.From))
+			notes = append(notes, impact.Warning.Says(fmt.Sprintf("%s is defined more than once: the last definition is used (%s).", o.Target, o.From)))
 		}
 		if what := p.needs(i, tried, err); what != "" {
-			is := "is new"
+			is := "will be created."
 			if e.before != nil {
-				is = "will change"
+				is = "will change."
 			}
-			lines = append(lines, fmt.Sprintf("%s %s. Dry run skipped: %s must be applied first.", o.Target, is, what))
+			skipped := impact.Unchecked.Each("Dry run skipped: " + what + " must be applied first.").About(o.Target.Object())
+			notes = append(append(notes, impact.Will(o.Target.Object(), is)), skipped...)
 			tried[i] = trial{Effect: actions.Effect{Stored: o.Object.Object}, untried: true}.pack()
 			tried[i].before = e.before
 			continue
@@ -214,12 +216,12 @@ func (p *Apply) preview(ctx context.Context, c *cluster.Cluster) (lines []string
 			continue
 		}
 		if e.before == nil {
-			lines, tried[i] = append(lines, o.Target.String()+" is new."), e
+			notes, tried[i] = append(notes, impact.Will(o.Target.Object(), "will be created.")), e
 			continue
 		}
 		tried[i] = e
 		whole := e.unpack()
-		lines = append(lines, willChange(o.Target, changes.Between(whole.Before, whole.Stored, ctx.Err).What))
+		notes = append(notes, willChange(o.Target, changes.Between(whole.Before, whole.Stored, ctx.Err).What))
 	}
 	p.mu.Lock()
 	p.tried = tried
@@ -228,13 +230,13 @@ func (p *Apply) preview(ctx context.Context, c *cluster.Cluster) (lines []string
 	case same == len(p.all):
 		return nil, actions.Refuse("All objects are unchanged: nothing to apply.")
 	case same > 0:
-		lines = append(lines, fmt.Sprintf("%d of %d objects are unchanged.", same, len(p.all)))
+		notes = append(notes, impact.Plan.Says(fmt.Sprintf("%d of %d objects are unchanged.", same, len(p.all))))
 	}
 	if owned != nil {
-		return append([]string{"Conflicts with other field managers: " + strings.Join(owned, "; ") + "."}, lines...),
-			&actions.Refusal{Override: takeOver, Reason: "The field managers listed above may revert these changes."}
+		return append(notes, impact.Warning.Says("Conflicts with other field managers: "+strings.Join(owned, "; ")+".")),
+			&actions.Refusal{Override: takeOver, Reason: "Other field managers may revert these changes."}
 	}
-	return lines, nil
+	return notes, nil
 }
 
 // served returns the step that waits until the API server accepts objects of a new kind. An API server needs a few

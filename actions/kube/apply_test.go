@@ -149,8 +149,8 @@ func testApply(t *testing.T) {
 	if !ok || refused.Override != takeOver {
 		t.Fatalf("%v", err)
 	}
-	testactions.WantContains(t, strings.Join(about.Lines, "\n"), `Deployment shop/web: spec.replicas ("kubectl")`)
-	testactions.WantContains(t, strings.Join(about.Lines, "\n"), "Deployment shop/web will change: replicas 2 → 3", "ConfigMap shop/ui is new")
+	testactions.WantContains(t, strings.Join(testactions.Lines(about), "\n"), `Deployment shop/web: spec.replicas ("kubectl")`)
+	testactions.WantContains(t, strings.Join(testactions.Lines(about), "\n"), "Deployment shop/web will change: replicas 2 → 3", "ConfigMap shop/ui will be created")
 	if n := len(api.Mutations()); n != 0 {
 		t.Fatalf("%d changes before the answer", n)
 	}
@@ -225,7 +225,7 @@ func testApplyNewKind(t *testing.T) {
 	files := p.Target("folder")
 	about, err := r.Preview(t.Context(), p.Action(), files, "")
 	testactions.Must(t, err)
-	testactions.WantContains(t, strings.Join(about.Lines, "\n"), "Cache new/c is new. Dry run skipped: its CRD must be applied first.")
+	testactions.WantContains(t, strings.Join(testactions.Lines(about), "\n"), "3 objects will be created", "Cache new/c: Dry run skipped: its CRD must be applied first.")
 	o := r.RunAll(p.Action(), "", files)[0]
 	if o.Status != actions.Done || len(o.Steps) != 4 {
 		t.Fatalf("%+v", o)

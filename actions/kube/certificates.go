@@ -13,6 +13,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/keymap"
 )
 
@@ -39,7 +40,7 @@ func decide(a actions.Action, condition, done string) actions.Action {
 			all = append(all, map[string]any{"type": condition, "status": "True", "reason": "DecidedWithFathom", "message": "This CSR was " + strings.ToLower(condition) + " manually with fathom."})
 			return unstructured.SetNestedSlice(o.Object, all, "status", "conditions")
 		},
-		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, before, _ *unstructured.Unstructured) []string {
+		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, before, _ *unstructured.Unstructured) impact.Notes {
 			return asksFor(before)
 		},
 		Done:  func(actions.Request) string { return done },
@@ -48,27 +49,27 @@ func decide(a actions.Action, condition, done string) actions.Action {
 }
 
 // asksFor says who asks for which certificate.
-func asksFor(o *unstructured.Unstructured) []string {
+func asksFor(o *unstructured.Unstructured) impact.Notes {
 	get := func(field string) string { s, _, _ := unstructured.NestedString(o.Object, "spec", field); return s }
 	usages, _, _ := unstructured.NestedStringSlice(o.Object, "spec", "usages")
-	lines := []string{fmt.Sprintf("%s is requesting a certificate from signer %s (usages: %s).", get("username"), get("signerName"), strings.Join(usages, ", "))}
+	notes := impact.Notes{impact.Plan.Says(fmt.Sprintf("%s is requesting a certificate from signer %s (usages: %s).", get("username"), get("signerName"), strings.Join(usages, ", ")))}
 	data, _ := base64.StdEncoding.DecodeString(get("request"))
 	block, _ := pem.Decode(data)
 	if block == nil {
-		return append(lines, "The CSR cannot be parsed: do not approve it.")
+		return append(notes, impact.Warning.Says("The CSR cannot be parsed: do not approve it."))
 	}
 	req, err := x509.ParseCertificateRequest(block.Bytes)
 	if err != nil {
-		return append(lines, "The CSR cannot be parsed: do not approve it.")
+		return append(notes, impact.Warning.Says("The CSR cannot be parsed: do not approve it."))
 	}
-	lines = append(lines, "The key holder will authenticate as "+req.Subject.String()+".")
+	notes = append(notes, impact.Info.Says("The key holder will authenticate as "+req.Subject.String()+"."))
 	if names := slices.Concat(req.DNSNames, addresses(req), req.EmailAddresses); len(names) > 0 {
-		lines = append(lines, "Subject alternative names: "+strings.Join(names, ", ")+".")
+		notes = append(notes, impact.Info.Says("Subject alternative names: "+strings.Join(names, ", ")+"."))
 	}
 	if slices.Contains(req.Subject.Organization, "system:masters") {
-		lines = append(lines, "system:masters has unrestricted access to the cluster, and that access cannot be revoked.")
+		notes = append(notes, impact.Critical.Says("system:masters has unrestricted access to the cluster, and that access cannot be revoked."))
 	}
-	return lines
+	return notes
 }
 
 func addresses(req *x509.CertificateRequest) []string {

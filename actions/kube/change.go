@@ -18,6 +18,7 @@ import (
 	"fathom/cluster"
 	"fathom/internal/diff/changes"
 	"fathom/internal/diff/edits"
+	"fathom/internal/impact"
 )
 
 // Change is what an action does that only changes fields of one object. Everything else follows from it: the question
@@ -27,8 +28,8 @@ type Change struct {
 	// Edit changes the object that was just read. It returns a *Refusal if that would be pointless or harmful now. The
 	// result must only depend on the arguments.
 	Edit func(o *unstructured.Unstructured, r actions.Request) error
-	// Preview returns further sentences for the question. It may read. It may be nil.
-	Preview func(ctx context.Context, c *cluster.Cluster, t actions.Target, before, after *unstructured.Unstructured) []string
+	// Preview returns further notes for the question. It may read. It may be nil.
+	Preview func(ctx context.Context, c *cluster.Cluster, t actions.Target, before, after *unstructured.Unstructured) impact.Notes
 	// Done completes the sentence "Deployment shop/cart ...": "is paused".
 	Done func(r actions.Request) string
 	// Already completes that sentence if there is nothing to change: "already uses this image". It may be empty.
@@ -47,9 +48,9 @@ func With(a actions.Action, change Change) actions.Action {
 	if a.Permission == nil {
 		a.Permission = func(t actions.Target) []actions.Permission { return Patching(t, a.Subresource) }
 	}
-	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
+	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (impact.Notes, error) {
 		p, err := ch.preview(ctx, c, t, input)
-		return p.Lines, err
+		return p.Notes, err
 	}
 	a.Verb, a.Loses = "patch", loss.OfWrites(ch.listWrites)
 	a.Undoable = !change.Final
@@ -109,7 +110,7 @@ func (a changing) tryChange(ctx context.Context, c *cluster.Cluster, t actions.T
 	if len(p.Edits) == 0 {
 		return p, actions.Refuse("Nothing to change: %s %s", t, a.already())
 	}
-	var lines []string
+	var notes impact.Notes
 	stored := after
 	if !c.ReadOnly() {
 		stored, err = patchObject(ctx, c, r, a.Subresource, before.GetResourceVersion(), edits.Patch(before.Object, after.Object))
@@ -118,7 +119,7 @@ func (a changing) tryChange(ctx context.Context, c *cluster.Cluster, t actions.T
 	case err == nil:
 	case apierrors.IsBadRequest(err) && strings.Contains(err.Error(), "dry run"): // a webhook that does not support it
 		stored = after
-		lines = append(lines, "Dry run not possible: "+cluster.Explain(err))
+		notes = append(notes, impact.Unchecked.Says("Dry run not possible: "+cluster.Explain(err)))
 	case apierrors.IsConflict(err):
 		return p, err
 	case actions.Judge(err).Status == actions.Conflict: // it was replaced, or is gone
@@ -128,12 +129,12 @@ func (a changing) tryChange(ctx context.Context, c *cluster.Cluster, t actions.T
 	}
 	p.Effect = actions.Effect{Before: before.Object, Wanted: after.Object, Stored: stored.Object}
 	if what := changes.Between(before.Object, stored.Object, ctx.Err).What; len(what) > 0 {
-		lines = append([]string{willChange(t, what)}, lines...)
+		notes = append(impact.Notes{willChange(t, what)}, notes...)
 	}
 	if a.Preview != nil {
-		lines = append(lines, a.Preview(ctx, c, t, before, stored)...)
+		notes = append(notes, a.Preview(ctx, c, t, before, stored)...)
 	}
-	p.Lines = lines
+	p.Notes = notes
 	return p, nil
 }
 
@@ -206,7 +207,7 @@ func (a changing) changed(ctx context.Context, c *cluster.Cluster, r actions.Req
 }
 
 // willChange says what will happen to an object. what comes from [changes.Between]: "replicas 3 → 5", "restarted".
-func willChange(t actions.Target, what []string) string {
+func willChange(t actions.Target, what []string) impact.Note {
 	var verbs, others []string
 	for _, w := range what {
 		if strings.Contains(w, " ") {
@@ -222,7 +223,7 @@ func willChange(t actions.Target, what []string) string {
 	if len(others) > 0 {
 		parts = append(parts, "will change: "+strings.Join(others, ", "))
 	}
-	return fmt.Sprintf("%s %s.", t, strings.Join(parts, " and "))
+	return impact.Will(t.Object(), strings.Join(parts, " and ")+".")
 }
 
 // listWrites implements [loss.Writes].

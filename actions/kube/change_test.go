@@ -107,7 +107,7 @@ func testUndoOfCreation(t *testing.T) {
 	testactions.Must(t, err)
 	about, err := r.Preview(t.Context(), a, target, input)
 	testactions.Must(t, err)
-	testactions.WantContains(t, strings.Join(about.Lines, "\n"), "will be deleted", "Later changes by kubectl-edit")
+	testactions.WantContains(t, strings.Join(testactions.Lines(about), "\n"), "will be deleted", "Later changes by kubectl-edit")
 	for _, does := range []string{"undo", "delete"} {
 		r.Restrict(actions.Restrictions{Rules: []settings.Rule{{For: []settings.Text{{Value: does}}, Deny: true, Because: settings.Text{Value: "no"}}}})
 		if r.Forbidden(a, target) == "" {

@@ -12,6 +12,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/keymap"
 )
 
@@ -27,8 +28,8 @@ func expandClaim() actions.Action {
 		},
 	}, Change{
 		Edit: requestStorage,
-		Preview: func(context.Context, *cluster.Cluster, actions.Target, *unstructured.Unstructured, *unstructured.Unstructured) []string {
-			return []string{"This cannot be undone. Some file systems are resized only when a pod remounts the volume."}
+		Preview: func(context.Context, *cluster.Cluster, actions.Target, *unstructured.Unstructured, *unstructured.Unstructured) impact.Notes {
+			return impact.Notes{impact.Warning.Says("This cannot be undone. Some file systems are resized only when a pod remounts the volume.")}
 		},
 		Done:    func(r actions.Request) string { return "will be expanded to " + r.Input },
 		Already: "already requests this size",
@@ -82,7 +83,7 @@ func checkSize(_ actions.Target, s string) error {
 func takeSnapshot() actions.Action {
 	a := creation("claims.snapshot", "Take snapshot", "volumesnapshots")
 	created := a.Preview
-	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
+	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (impact.Notes, error) {
 		o, err := manifest(input)
 		if err != nil {
 			return nil, err
@@ -92,8 +93,8 @@ func takeSnapshot() actions.Action {
 		if class, _, _ := unstructured.NestedString(o.Object, "spec", "volumeSnapshotClassName"); class != "" {
 			with = "class " + class
 		}
-		lines, err := created(ctx, c, t, input)
-		return append(lines, fmt.Sprintf("A snapshot of PVC %s will be taken using %s. Pods keep running, so unflushed data is not included.", claim, with)), err
+		notes, err := created(ctx, c, t, input)
+		return append(notes, impact.Info.Says(fmt.Sprintf("A snapshot of PVC %s will be taken using %s. Pods keep running, so unflushed data is not included.", claim, with))), err
 	}
 	a.Follow = func(c *cluster.Cluster) func(context.Context, actions.Target) (actions.Course, error) {
 		return func(ctx context.Context, t actions.Target) (actions.Course, error) {

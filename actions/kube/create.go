@@ -13,6 +13,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/loss"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/internal/mask"
 )
 
@@ -31,21 +32,21 @@ func creation(id, title, resource string) actions.Action {
 			Prompt: "Manifest", Example: `{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"any"}}`, Exact: true, Hidden: true,
 			Check: func(_ actions.Target, s string) error { _, err := manifest(s); return err },
 		},
-		Preview: func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
+		Preview: func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (impact.Notes, error) {
 			if c.ReadOnly() {
-				return []string{t.String() + " would be created."}, nil
+				return impact.Notes{impact.Will(t.Object(), "would be created.")}, nil
 			}
 			if _, err := post(ctx, c, actions.DryRun(t, input)); err != nil {
 				return nil, actions.Rejected(err)
 			}
-			lines := []string{t.String() + " will be created."}
+			notes := impact.Notes{impact.Will(t.Object(), "will be created.")}
 			if t.UID != "" {
-				lines = append(lines, "The object will get a new UID, and its status will not be restored.")
+				notes = append(notes, impact.Routine.Says("The object will get a new UID, and its status will not be restored."))
 				if o, err := manifest(input); err == nil {
-					lines = append(lines, returning(o)...)
+					notes = append(notes, returning(o)...)
 				}
 			}
-			return lines, nil
+			return notes, nil
 		},
 		Do: func(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
 			if err := r.CanKeep(); err != nil {

@@ -18,6 +18,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/loss"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/keymap"
 )
 
@@ -70,6 +71,9 @@ func deletionWords(t actions.Target) []string {
 	return []string{orphan, foreground}
 }
 
+// deleteOptions are the fields of a DeleteOptions.
+type deleteOptions = map[string]any
+
 // parseDeletion returns the options of a deletion for such words, separated by blanks.
 func parseDeletion(t actions.Target, s string) (map[string]any, error) {
 	o := map[string]any{"propagationPolicy": metav1.DeletePropagationBackground}
@@ -106,7 +110,7 @@ func deletion(a actions.Action, always string) actions.Action {
 	a.Verb, a.Risk = "delete", actions.Reversible
 	a.Undoable = true
 	a.Permission = func(t actions.Target) []actions.Permission { return withReading("delete", t, "") }
-	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
+	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (impact.Notes, error) {
 		options, err := parseDeletion(t, cmp.Or(input, always))
 		if err != nil {
 			return nil, err
@@ -137,32 +141,50 @@ func deletionRisk(_ *cluster.Cluster, t actions.Target) actions.Risk {
 }
 
 // previewDelete says how an object is deleted. What follows from that is the safety check's to say.
-func previewDelete(t actions.Target, o *unstructured.Unstructured, options map[string]any) []string {
-	lines := []string{t.String() + " will be deleted."}
+func previewDelete(t actions.Target, o *unstructured.Unstructured, options map[string]any) impact.Notes {
+	notes := impact.Notes{impact.Will(t.Object(), "will be deleted.")}
 	var seconds *int64
 	if n, ok := options["gracePeriodSeconds"].(int64); ok {
 		seconds = &n
 	}
 	if seconds != nil && *seconds == 0 {
-		lines = []string{t.String() + " will be deleted immediately, with no grace period. Its containers may keep running if the node is unreachable."}
+		notes = impact.Notes{
+			impact.Will(t.Object(), "will be deleted immediately, with no grace period."),
+			impact.Info.Says("Containers may keep running if their node is unreachable."),
+		}
 	}
 	if options["propagationPolicy"] == metav1.DeletePropagationForeground {
-		lines = append(lines, "The object will stay Terminating until all its dependents are deleted.")
+		notes = append(notes, impact.Routine.Says("The object will stay Terminating until all its dependents are deleted."))
 	}
 	if at := o.GetDeletionTimestamp(); at != nil {
-		lines = append(lines, fmt.Sprintf("Already Terminating since %s.", at.UTC().Format("15:04:05 UTC")))
+		notes = append(notes, impact.Info.Says(fmt.Sprintf("Already Terminating since %s.", at.UTC().Format("15:04:05 UTC"))))
 	}
 	if len(o.GetFinalizers()) > 0 {
-		lines = append(lines, "The object will stay Terminating until its finalizers are removed: "+strings.Join(o.GetFinalizers(), ", ")+".")
+		notes = append(notes, impact.Info.Says("The object will stay Terminating until its finalizers are removed: "+strings.Join(o.GetFinalizers(), ", ")+"."))
+	}
+	if chosen := describeChoice(options); chosen != "" {
+		notes[0].Text = "will be deleted " + chosen + "."
 	}
 	own, _, _ := unstructured.NestedInt64(o.Object, "spec", "terminationGracePeriodSeconds")
 	if t.Resource == "pods" && seconds == nil && o.GetDeletionTimestamp() == nil {
 		seconds = &own
 	}
 	if seconds != nil && *seconds > 0 {
-		lines = append(lines, fmt.Sprintf("Containers will be killed after a grace period of %d s.", *seconds))
+		notes = append(notes, impact.Routine.Says(fmt.Sprintf("Containers will be killed after a grace period of %d s.", *seconds)))
 	}
-	return lines
+	return notes
+}
+
+// describeChoice confirms the options that the user has typed, where no other note does.
+func describeChoice(options deleteOptions) string {
+	switch seconds, _ := options["gracePeriodSeconds"].(int64); {
+	case seconds > 0:
+		return fmt.Sprintf("with a grace period of %d s", seconds)
+	case options["propagationPolicy"] == metav1.DeletePropagationForeground:
+		return "after all dependents"
+	default:
+		return ""
+	}
 }
 
 func doDelete(ctx context.Context, c *cluster.Cluster, r actions.Request, options map[string]any) (string, error) {

@@ -17,10 +17,9 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/loss"
-	"fathom/analysis/schedule"
 	"fathom/cluster"
-	"fathom/cluster/typed"
 	"fathom/internal/figure"
+	"fathom/internal/impact"
 	"fathom/internal/run"
 	"fathom/keymap"
 )
@@ -28,8 +27,8 @@ import (
 // evictFor is how long a drain waits for one pod: until its budget allows the eviction, and then until the pod is gone.
 const evictFor = time.Hour
 
-// foreseeFor limits the forecast, so that the safety check has as much time after it.
-const foreseeFor = 8 * time.Second
+// drainPreviewFor allows for the safety check of pods in many namespaces.
+const drainPreviewFor = 16 * time.Second
 
 // drain cordons a node and evicts its pods, as kubectl drain does, all at the same time. pace is the time between two looks at them.
 func drain(pace time.Duration) actions.Action {
@@ -41,7 +40,7 @@ func drain(pace time.Duration) actions.Action {
 				{Verb: "patch", Resource: "nodes", Name: t.Name}, {Verb: "list", Resource: "pods"}, {Verb: "create", Resource: "pods", Subresource: "eviction"},
 			}
 		},
-		Preview: previewDrain, Table: true, Loses: loss.OfWrites(listDrain), Undoable: true, PreviewTimeout: 2 * foreseeFor,
+		Preview: previewDrain, Loses: loss.OfWrites(listDrain), Undoable: true, PreviewTimeout: drainPreviewFor,
 		Steps: func(ctx context.Context, c *cluster.Cluster, r actions.Request) ([]actions.Step, error) {
 			f, err := planDrain(ctx, c, r.Target, r.Override)
 			if err != nil {
@@ -53,7 +52,7 @@ func drain(pace time.Duration) actions.Action {
 }
 
 // planDrain reads which pods will go. It refuses if something would be lost that the user has not agreed to.
-func planDrain(ctx context.Context, c *cluster.Cluster, t actions.Target, override string) (*forecast, error) {
+func planDrain(ctx context.Context, c *cluster.Cluster, t actions.Target, override string) (*drainPlan, error) {
 	node, err := GetNode(ctx, c, t)
 	if err != nil {
 		return nil, err
@@ -62,11 +61,11 @@ func planDrain(ctx context.Context, c *cluster.Cluster, t actions.Target, overri
 	if err != nil {
 		return nil, err
 	}
-	f := newForecast(node, pods)
+	f := newDrainPlan(node, pods)
 	if len(f.leaving) == 0 && node.Spec.Unschedulable {
 		return f, actions.Refuse("%s is already drained", t)
 	}
-	if why, phrase := loss.OfPods(f.pods()); phrase != override && phrase != "" {
+	if why, phrase := loss.OfPods(f.leaving); phrase != override && phrase != "" {
 		return f, &actions.Refusal{Reason: why, Override: phrase}
 	}
 	return f, nil
@@ -86,56 +85,30 @@ func listDrain(ctx context.Context, c *cluster.Cluster, t actions.Target, _ stri
 
 	cordoned := node.DeepCopy()
 	err = unstructured.SetNestedField(cordoned.Object, true, "spec", "unschedulable")
-	check(0, loss.Change{Target: t, Before: node, After: cordoned, Ends: newForecast(nil, pods).pods()})
+	check(0, loss.Change{Target: t, Before: node, After: cordoned, Ends: newDrainPlan(nil, pods).leaving, Evicts: true})
 
 	return err
 }
 
-func previewDrain(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) ([]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, foreseeFor)
-	defer cancel()
-	f, refused := foresee(ctx, c, t)
-	if f == nil || len(f.leaving) == 0 && refused != nil {
+func previewDrain(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) (impact.Notes, error) {
+	plan, refused := planDrain(ctx, c, t, "")
+	if plan == nil || len(plan.leaving) == 0 && refused != nil {
 		return nil, refused
 	}
-	return f.lines(), refused
-}
 
-// foresee finds out what a drain would do. With a forecast, the error is a *Refusal.
-func foresee(ctx context.Context, c *cluster.Cluster, t actions.Target) (*forecast, error) {
-	f, refused := planDrain(ctx, c, t, "")
-	if f == nil || len(f.leaving) == 0 {
-		return f, refused
-	}
-	k := c.Kube().REST()
-	budgets, err := actions.Read(ctx, "the PodDisruptionBudgets", func(ctx context.Context) (*policyv1.PodDisruptionBudgetList, error) {
-		return typed.PolicyV1(k).PodDisruptionBudgets("").List(ctx, metav1.ListOptions{})
-	})
-	if err != nil {
-		f.unknown = append(f.unknown, "Could not read PodDisruptionBudgets. The API server still enforces them.")
-	} else {
-		f.ask(budgets.Items)
-	}
-	f.askMachines(ctx, c)
-	if o, err := schedule.Read(ctx, c.Kube().EachOfKind, f.node.Name, f.pods()...); err != nil {
-		f.unknown = append(f.unknown, "Cannot predict pod placement: "+cluster.Explain(err))
-	} else {
-		f.place(ctx, o)
-	}
-	f.checkNeeds(ctx, c)
-	return f, refused
+	return append(plan.describe(t), describeMachines(ctx, c, plan.leaving)...), refused
 }
 
 // steps returns the requests: the cordon, an eviction for each pod, and a last look.
 func (d *draining) steps() []actions.Step {
 	node := cordon()
 	steps := []actions.Step{{Title: fmt.Sprintf("Cordon %s", d.f.node.Name), Verb: node.Verb, Do: node.Do, Verify: node.Verify}}
-	for _, l := range d.f.leaving {
-		t := actions.Target{Kind: "Pod", Version: "v1", Resource: "pods", Namespace: l.pod.Namespace, Name: l.pod.Name, UID: string(l.pod.UID)}
+	for _, pod := range d.f.leaving {
+		t := actions.Target{Kind: "Pod", Version: "v1", Resource: "pods", Namespace: pod.Namespace, Name: pod.Name, UID: string(pod.UID)}
 		steps = append(steps, actions.Step{
-			Title: "Evict " + loss.NameOf(l.pod), Verb: "evict", Target: t, Timeout: evictFor, Together: true, Verify: verifyDelete,
+			Title: "Evict " + loss.NameOf(pod), Verb: "evict", Target: t, Timeout: evictFor, Together: true, Verify: verifyDelete,
 			Do: func(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
-				return d.evict(ctx, c, r, l)
+				return d.evict(ctx, c, r, pod)
 			},
 		})
 	}
@@ -149,7 +122,7 @@ func (d *draining) steps() []actions.Step {
 }
 
 // evict asks until no budget refuses any more, and then waits until the pod is gone and has been replaced.
-func (d *draining) evict(ctx context.Context, c *cluster.Cluster, r actions.Request, l *leaving) (string, error) {
+func (d *draining) evict(ctx context.Context, c *cluster.Cluster, r actions.Request, pod *corev1.Pod) (string, error) {
 	k := c.Kube().REST()
 	began := time.Now()
 	for {
@@ -160,10 +133,10 @@ func (d *draining) evict(ctx context.Context, c *cluster.Cluster, r actions.Requ
 		if apierrors.IsNotFound(err) || apierrors.IsConflict(err) {
 			if was := r.Shown.Namespace(); was.UID != "" { // the address may lead to another cluster by now
 				if uid, err := c.NamespaceUID(ctx, was.Name); err != nil || uid != was.UID {
-					return "", &actions.ConflictError{Reason: "the cluster's identity has changed or cannot be verified; the state of " + loss.NameOf(l.pod) + " is unknown"}
+					return "", &actions.ConflictError{Reason: "the cluster's identity has changed or cannot be verified; the state of " + loss.NameOf(pod) + " is unknown"}
 				}
 			}
-			return loss.NameOf(l.pod) + " was already deleted", nil
+			return loss.NameOf(pod) + " was already deleted", nil
 		}
 		if !apierrors.IsTooManyRequests(err) {
 			if strings.Contains(err.Error(), "more than one PodDisruptionBudget") {
@@ -180,13 +153,13 @@ func (d *draining) evict(ctx context.Context, c *cluster.Cluster, r actions.Requ
 		}
 	}
 	r.Tell("terminating", 0, 0)
-	if !d.gone(ctx, k, r, l) {
-		return loss.NameOf(l.pod) + " was evicted, but is still terminating", nil
+	if !d.gone(ctx, k, r, pod) {
+		return loss.NameOf(pod) + " was evicted, but is still terminating", nil
 	}
-	if !l.returns() {
-		return loss.NameOf(l.pod) + " was evicted", nil
+	if !isReplaced(pod) {
+		return loss.NameOf(pod) + " was evicted", nil
 	}
-	return d.successor(ctx, k, r, l, began), nil
+	return d.successor(ctx, k, r, pod, began), nil
 }
 
 func sendEviction(ctx context.Context, k *cluster.REST, r actions.Request) error {
@@ -218,17 +191,17 @@ func refusedBy(err error) string {
 // check waits until all evicted pods are gone, and says what is left and where the others went.
 func (d *draining) check(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
 	k := c.Kube().REST()
-	for _, l := range d.f.leaving {
-		if !d.gone(ctx, k, r, l) {
-			return "", &actions.StoppedError{Reason: loss.NameOf(l.pod) + " was evicted, but is still terminating"}
+	for _, pod := range d.f.leaving {
+		if !d.gone(ctx, k, r, pod) {
+			return "", &actions.StoppedError{Reason: loss.NameOf(pod) + " was evicted, but is still terminating"}
 		}
 	}
 	pods, err := d.look(ctx, k, "", loss.PodsOn(d.f.node.Name))
 	if err != nil {
 		return "", err
 	}
-	if left := newForecast(d.f.node, pods).leaving; len(left) > 0 {
-		return "", actions.Refuse("%s appeared on the node during the drain, including %s. Drain the node again.", figure.Plural(len(left), "pod"), loss.NameOf(left[0].pod))
+	if left := newDrainPlan(d.f.node, pods).leaving; len(left) > 0 {
+		return "", actions.Refuse("%s appeared on the node during the drain, including %s. Drain the node again.", figure.Plural(len(left), "pod"), loss.NameOf(left[0]))
 	}
 	return fmt.Sprintf("%s drained%s", r.Target, d.summary()), nil
 }

@@ -29,7 +29,7 @@ const (
 
 // draining is what the steps of one drain share.
 type draining struct {
-	f    *forecast
+	f    *drainPlan
 	pace time.Duration
 
 	mu    sync.Mutex
@@ -46,7 +46,7 @@ type look struct {
 	err  error
 }
 
-func newDrain(f *forecast, pace time.Duration) *draining {
+func newDrain(f *drainPlan, pace time.Duration) *draining {
 	return &draining{f: f, pace: pace, seen: map[string]*look{}, taken: map[types.UID]bool{}, went: map[string]int{}}
 }
 
@@ -73,10 +73,10 @@ func (d *draining) look(ctx context.Context, k *cluster.REST, namespace string, 
 }
 
 // gone waits until a pod is gone. It returns false if the user stops or ctx ends before that.
-func (d *draining) gone(ctx context.Context, k *cluster.REST, r actions.Request, l *leaving) bool {
+func (d *draining) gone(ctx context.Context, k *cluster.REST, r actions.Request, pod *corev1.Pod) bool {
 	for {
 		pods, err := d.look(ctx, k, "", loss.PodsOn(d.f.node.Name))
-		i := slices.IndexFunc(pods, func(p corev1.Pod) bool { return p.UID == l.pod.UID })
+		i := slices.IndexFunc(pods, func(p corev1.Pod) bool { return p.UID == pod.UID })
 		switch {
 		case err != nil:
 			r.Tell("retrying: "+cluster.Explain(err), 0, 0)
@@ -96,29 +96,29 @@ func (d *draining) gone(ctx context.Context, k *cluster.REST, r actions.Request,
 }
 
 // successor waits for the pod that replaces an evicted one to get a node, and says where that is.
-func (d *draining) successor(ctx context.Context, k *cluster.REST, r actions.Request, l *leaving, began time.Time) string {
+func (d *draining) successor(ctx context.Context, k *cluster.REST, r actions.Request, pod *corev1.Pod, began time.Time) string {
 	r.Tell("evicted; replacement not scheduled yet", 0, 0)
 	var next *corev1.Pod
 	for range placedAfter {
-		pods, err := d.look(ctx, k, l.pod.Namespace, likeIt(l.pod))
+		pods, err := d.look(ctx, k, pod.Namespace, likeIt(pod))
 		if err == nil {
-			next = d.take(l.pod, next, pods, began)
+			next = d.take(pod, next, pods, began)
 		}
 		if next != nil && next.Spec.NodeName != "" {
 			d.mu.Lock()
 			d.went[next.Spec.NodeName]++
 			d.mu.Unlock()
-			if next.Name == l.pod.Name {
-				return fmt.Sprintf("%s is now on %s", loss.NameOf(l.pod), next.Spec.NodeName)
+			if next.Name == pod.Name {
+				return fmt.Sprintf("%s is now on %s", loss.NameOf(pod), next.Spec.NodeName)
 			}
-			return fmt.Sprintf("%s evicted, replaced by %s on %s", loss.NameOf(l.pod), next.Name, next.Spec.NodeName)
+			return fmt.Sprintf("%s evicted, replaced by %s on %s", loss.NameOf(pod), next.Name, next.Spec.NodeName)
 		}
 		if r.Stopping() || !run.Sleep(ctx, d.pace, nil) {
 			break
 		}
 	}
 	if next == nil {
-		return loss.NameOf(l.pod) + " evicted; no replacement yet"
+		return loss.NameOf(pod) + " evicted; no replacement yet"
 	}
 	why := "no reason reported by the scheduler"
 	for _, c := range next.Status.Conditions {
@@ -126,7 +126,7 @@ func (d *draining) successor(ctx context.Context, k *cluster.REST, r actions.Req
 			why, _, _ = strings.Cut(c.Message, ". ") // the rest is about preemption
 		}
 	}
-	return fmt.Sprintf("%s evicted; %s is Pending: %s", loss.NameOf(l.pod), next.Name, why)
+	return fmt.Sprintf("%s evicted; %s is Pending: %s", loss.NameOf(pod), next.Name, why)
 }
 
 // take returns the newest state of next, or, if there is none yet, a pod that the controller of an evicted pod has created since the drain

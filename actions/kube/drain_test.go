@@ -19,7 +19,6 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/loss"
-	"fathom/analysis/schedule"
 	"fathom/internal/testutil/testactions"
 )
 
@@ -42,7 +41,7 @@ func workingNode(name, cpu string) *corev1.Node {
 	return n
 }
 
-func TestForecast(t *testing.T) {
+func TestDrainPlan(t *testing.T) {
 	pods := []corev1.Pod{
 		placedPod("node-1", "agent-1", "DaemonSet", "0"), placedPod("node-1", "static", "", "0"),
 		placedPod("node-1", "cart-1", "ReplicaSet", "1"), placedPod("node-1", "cart-2", "ReplicaSet", "1"),
@@ -52,37 +51,14 @@ func TestForecast(t *testing.T) {
 	pods[1].Annotations = map[string]string{corev1.MirrorPodAnnotationKey: "x"}
 	pods[3].Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}}
 	pods[6].Status.Phase = corev1.PodSucceeded
-	f := newForecast(workingNode("node-1", "8"), pods)
-	budgets := []policyv1.PodDisruptionBudget{
-		{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "carts"}, Status: policyv1.PodDisruptionBudgetStatus{DisruptionsAllowed: 1}},
-		{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "dbs"}, Status: policyv1.PodDisruptionBudgetStatus{CurrentHealthy: 2, DesiredHealthy: 2, ExpectedPods: 3}},
-		{ObjectMeta: metav1.ObjectMeta{Namespace: "other", Name: "others"}},
+
+	plan := newDrainPlan(workingNode("node-1", "8"), pods)
+	want := []string{"Node node-1 will be cordoned, and 5 pods evicted.", "Staying on the node: 1 DaemonSet pod and 1 static pod."}
+	if got := plan.describe(testactions.NodeTarget()).Lines(); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
-	for i, app := range []string{"cart", "db", "cart"} {
-		budgets[i].Spec.Selector = &metav1.LabelSelector{MatchLabels: map[string]string{"app": app}}
-	}
-	f.ask(budgets)
-	drained := workingNode("node-1", "8")
-	drained.Spec.Unschedulable = true
-	o := schedule.Objects{Nodes: []*corev1.Node{drained, workingNode("node-2", "2"), workingNode("node-3", "1")}}
-	for i := range pods {
-		o.Pods = append(o.Pods, &pods[i])
-	}
-	f.place(t.Context(), o)
-	got := strings.Join(f.lines(), "\n")
-	want := `Node node-1 will be cordoned, and 5 pods evicted. 1 DaemonSet pod and 1 static pod stay.
-1 pod would stay Pending, because no other node is suitable.
-PodDisruptionBudget shop/carts allows evicting 1 of 2 pods at a time. The rest will wait until replacements are ready.
-PodDisruptionBudget shop/dbs is blocking eviction: 2 of 3 pods are healthy, 2 required. The drain will wait for more healthy pods.
-shop/db-0	eviction blocked by PDB dbs; would stay Pending: 2 nodes: insufficient cpu
-shop/debug	will not be re-created: no controller
-shop/cart-2	can move to node-2 or node-3; will lose local data
-shop/cart-1	can move to node-2 or node-3
-shop/report-1	has finished`
-	if got != want {
-		t.Errorf("got\n%s\nwant\n%s", got, want)
-	}
-	why, phrase := loss.OfPods(f.pods())
+
+	why, phrase := loss.OfPods(plan.leaving)
 	if phrase != "lose 1 pod and data" || why != "shop/debug will not be re-created: no controller. Local data (emptyDir) will be lost: shop/cart-2." {
 		t.Errorf("%q, %q", why, phrase)
 	}
@@ -199,9 +175,9 @@ func testDrainLosesNothingUnasked(t *testing.T) {
 	api.Set("/api/v1/pods", string(list))
 	r := newRig(t, testactions.Servers{API: api})
 	preview, err := r.Preview(t.Context(), r.Action("nodes.drain"), testactions.NodeTarget(), "")
-	lines := preview.Lines
+	lines := testactions.Lines(preview)
 	var refused *actions.Refusal
-	if !errors.As(err, &refused) || refused.Override != "lose 1 pod" || !slices.Contains(lines, "shop/debug\twill not be re-created: no controller") {
+	if !errors.As(err, &refused) || refused.Override != "lose 1 pod" || !slices.Contains(lines, "Nothing will re-create Pod shop/debug: no controller.") {
 		t.Errorf("preview %q, %v", lines, err)
 	}
 	if o := r.Act("nodes.drain", "", testactions.NodeTarget()); o.Status != actions.Refused || len(api.Mutations()) != 0 {

@@ -12,6 +12,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/internal/ownership"
 	"fathom/keymap"
 )
@@ -58,12 +59,12 @@ func setImage() actions.Action {
 		},
 	}, Change{
 		Edit: func(o *unstructured.Unstructured, r actions.Request) error { return setImages(o, r.Input) },
-		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, before, _ *unstructured.Unstructured) []string {
+		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, before, _ *unstructured.Unstructured) impact.Notes {
 			switch before.GetKind() {
 			case "Pod":
-				return []string{"The container will restart with the new image."}
+				return impact.Notes{impact.Info.Says("The container will restart with the new image.")}
 			case "CronJob":
-				return []string{"The next Job will use the new image."}
+				return impact.Notes{impact.Routine.Says("The next Job will use the new image.")}
 			}
 			return nil
 		},

@@ -12,6 +12,7 @@ import (
 	"fathom/actions"
 	"fathom/cluster"
 	"fathom/internal/figure"
+	"fathom/internal/impact"
 )
 
 // JobOf returns the job, without a name, that kubectl create job --from makes of a CronJob (kubectl/pkg/cmd/create/create_job.go).
@@ -33,26 +34,26 @@ func JobOf(cron *unstructured.Unstructured) *unstructured.Unstructured {
 func runNow() actions.Action {
 	a := creation("cronjobs.trigger", "Run now", "jobs")
 	preview := a.Preview
-	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
-		lines, err := preview(ctx, c, t, input)
+	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (impact.Notes, error) {
+		notes, err := preview(ctx, c, t, input)
 		if err != nil {
 			return nil, err
 		}
 		job, err := manifest(input)
 		if err != nil || metav1.GetControllerOf(job) == nil {
-			return lines, err
+			return notes, err
 		}
 		cron, err := actions.GetObject(ctx, c, actions.Target{Kind: "CronJob", Group: "batch", Version: "v1", Resource: "cronjobs", Namespace: t.Namespace, Name: metav1.GetControllerOf(job).Name}, "")
 		if err != nil {
-			return append(lines, "Could not check the CronJob for active Jobs."), nil
+			return append(notes, impact.Unchecked.Says("Could not check the CronJob for active Jobs.")), nil
 		}
 		if n := activeJobs(cron); n > 0 {
-			lines = append(lines, "The new Job will run concurrently with "+figure.Plural(n, "active Job")+".")
+			notes = append(notes, impact.Info.Says("The new Job will run concurrently with "+figure.Plural(n, "active Job")+"."))
 		}
 		if policy, _, _ := unstructured.NestedString(cron.Object, "spec", "concurrencyPolicy"); policy != "" && policy != string(batchv1.AllowConcurrent) {
-			lines = append(lines, fmt.Sprintf("concurrencyPolicy %s does not apply to manual runs: a scheduled Job may run at the same time.", policy))
+			notes = append(notes, impact.Warning.Says(fmt.Sprintf("concurrencyPolicy %s does not apply to manual runs: a scheduled Job may run at the same time.", policy)))
 		}
-		return lines, nil
+		return notes, nil
 	}
 	return a
 }

@@ -119,11 +119,11 @@ func testPreviews(t *testing.T) {
 		want      []string
 	}{
 		{"objects.delete", "", testactions.PodTarget(), []string{"Pod shop/cart-0 will be deleted",
-			"StatefulSet cart will re-create the pod with the same name", "30 s", "cart-pdb currently allows 0 disruptions"}},
+			"StatefulSet will re-create the pod with the same name", "30 s", "PDB allows 0"}},
 		{"objects.delete", "", testactions.WorkloadTarget("Deployment"), []string{"All its pods (3) will be deleted with it"}},
-		{"workloads.scale", "5", testactions.WorkloadTarget("Deployment"), []string{"Deployment shop/cart will change: replicas 3 → 5", "2 pods will be created", "cart-hpa"}},
+		{"workloads.scale", "5", testactions.WorkloadTarget("Deployment"), []string{"Deployment shop/cart will change: replicas 3 → 5", "scaled up", "cart-hpa"}},
 		{"workloads.scale", "2", testactions.WorkloadTarget("StatefulSet"), []string{"3 → 2", "1 pod will be deleted"}},
-		{"workloads.scale", "0", testactions.WorkloadTarget("ReplicaSet"), []string{"All its pods (3) will be deleted"}},
+		{"workloads.scale", "0", testactions.WorkloadTarget("ReplicaSet"), []string{"3 pods will be deleted"}},
 		{"workloads.restart", "", testactions.WorkloadTarget("Deployment"), []string{"3 pods will be replaced"}},
 		{"workloads.restart", "", testactions.WorkloadTarget("DaemonSet"), []string{"4 pods will be replaced"}},
 		{"nodes.cordon", "", testactions.NodeTarget(), []string{"Node node-1 will be cordoned", "2 pods will keep running on the node"}},

@@ -12,6 +12,7 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/loss"
+	"fathom/internal/impact"
 	"fathom/internal/testutil/testactions"
 )
 
@@ -66,7 +67,7 @@ func testQuestionNamesTheClaimsThatGo(t *testing.T) {
 	} {
 		r, set := newRig(t, testactions.Servers{API: claimedAPI(t, tc.policy, "")}), testactions.WorkloadTarget("StatefulSet")
 		got := r.Previewed(tc.id, tc.input, set)
-		among := r.Losses(t.Context(), r.Action(tc.id), tc.input, set).Lines
+		among := r.Losses(t.Context(), r.Action(tc.id), tc.input, set).Notes.At(impact.Loss).Lines()
 		if loses := tc.want != ""; r.Said[set.UID].Destroys != loses || (among != nil) != loses || !strings.Contains(got, tc.want) {
 			t.Errorf("%s %s with %s: %s\namong many: %q", tc.id, tc.input, tc.policy, got, among)
 		}
@@ -91,14 +92,14 @@ func testUndoAndApplyNameTheClaimsThatGo(t *testing.T) {
 	r, set := newRig(t, testactions.Servers{API: api}), testactions.WorkloadTarget("StatefulSet")
 	back, err := editsOf(`[{"path":["spec","replicas"],"was":3,"is":2}]`)
 	testactions.Must(t, err)
-	testactions.WantContains(t, strings.Join(r.Losses(t.Context(), takeBack(actions.Undo{Subresource: "scale"}, back, nil, nil), "", set).Lines, " "), "data-cart-2")
+	testactions.WantContains(t, strings.Join(r.Losses(t.Context(), takeBack(actions.Undo{Subresource: "scale"}, back, nil, nil), "", set).Notes.At(impact.Loss).Lines(), " "), "data-cart-2")
 
 	var before, after unstructured.Unstructured
 	testactions.Must(t, before.UnmarshalJSON([]byte(cartSet(3, policy))))
 	testactions.Must(t, after.UnmarshalJSON([]byte(cartSet(2, policy))))
 	p := NewApply([]Applied{{Target: set, Object: &after}})
 	p.tried[0] = trial{Effect: actions.Effect{Before: before.Object, Stored: after.Object}}.pack()
-	testactions.WantContains(t, strings.Join(r.Losses(t.Context(), p.Action(), "", p.Target("file")).Lines, " "), "StatefulSet shop/cart: 1 PVC", "data-cart-2")
+	testactions.WantContains(t, strings.Join(r.Losses(t.Context(), p.Action(), "", p.Target("file")).Notes.At(impact.Loss).Lines(), " "), "StatefulSet shop/cart: 1 PVC", "data-cart-2")
 }
 
 func TestPolicyThatChangesAfterTheQuestion(t *testing.T) {
@@ -184,7 +185,7 @@ func testApplyThatDeletesClaims(t *testing.T) {
 		testactions.Must(t, err)
 		p := NewApply([]Applied{{Target: testactions.WorkloadTarget("StatefulSet"), Object: o}})
 		about, err := r.Preview(t.Context(), p.Action(), p.Target("db.yaml"), "")
-		if !about.Destroys || !strings.Contains(about.Lines[0], "with all data: data-cart-2.") {
+		if !about.Destroys || !strings.Contains(testactions.Lines(about)[0], "with all data: data-cart-2.") {
 			t.Errorf("%+v", about)
 		}
 		run := func() actions.Outcome {
@@ -266,5 +267,5 @@ func testApplyNamesClaimsWithoutADryRun(t *testing.T) {
 	r, file := newRig(t, testactions.Servers{API: claimedAPI(t, policy, "")}), manifestOf(t, "spec: {replicas: 2}")
 	p := NewApply([]Applied{{Target: testactions.WorkloadTarget("StatefulSet"), Object: file}})
 	p.tried[0] = trial{Effect: actions.Effect{Before: manifestOf(t, cartSet(3, policy)).Object, Stored: file.Object}, untried: true}.pack()
-	testactions.WantContains(t, strings.Join(r.Losses(t.Context(), p.Action(), "", p.Target("file")).Lines, " "), "data-cart-2")
+	testactions.WantContains(t, strings.Join(r.Losses(t.Context(), p.Action(), "", p.Target("file")).Notes.At(impact.Loss).Lines(), " "), "data-cart-2")
 }

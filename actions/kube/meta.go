@@ -11,6 +11,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/keymap"
 )
 
@@ -72,12 +73,12 @@ func metadata(a actions.Action, field string, split func(string) []string) actio
 			}
 			return nil
 		},
-		Preview: func(_ context.Context, _ *cluster.Cluster, t actions.Target, before, after *unstructured.Unstructured) []string {
+		Preview: func(_ context.Context, _ *cluster.Cluster, t actions.Target, before, after *unstructured.Unstructured) impact.Notes {
 			if s, _, _ := unstructured.NestedFieldNoCopy(before.Object, "spec", "selector"); s != nil && field == "labels" {
-				return []string{"Only this object's labels will change, not its pods' labels."}
+				return impact.Notes{impact.Routine.Says("Only this object's labels will change, not its pods' labels.")}
 			}
 			if t.Resource == "pods" && field == "labels" {
-				return []string{"Changing a pod's labels can change which Services and controllers select it."}
+				return impact.Notes{impact.Info.Says("Changing a pod's labels can change which Services and controllers select it.")}
 			}
 			return nil
 		},
@@ -130,8 +131,8 @@ func removeFinalizer() actions.Action {
 			o.SetFinalizers(slices.Delete(all, i, i+1))
 			return nil
 		},
-		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, before, after *unstructured.Unstructured) []string {
-			var lines []string
+		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, before, after *unstructured.Unstructured) impact.Notes {
+			var notes impact.Notes
 			for _, f := range before.GetFinalizers() {
 				if slices.Contains(after.GetFinalizers(), f) {
 					continue
@@ -141,9 +142,9 @@ func removeFinalizer() actions.Action {
 					domain, _, _ := strings.Cut(f, "/")
 					why = fmt.Sprintf("The %s controller removes this finalizer after cleanup. If the controller is still running, check its logs and let it finish.", domain)
 				}
-				lines = append(lines, why)
+				notes = append(notes, impact.Warning.Says(why))
 			}
-			return lines
+			return notes
 		},
 		Done: func(r actions.Request) string { return "no longer has the finalizer " + r.Input },
 	})

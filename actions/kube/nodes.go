@@ -12,6 +12,7 @@ import (
 	"fathom/actions/loss"
 	"fathom/cluster"
 	"fathom/cluster/typed"
+	"fathom/internal/impact"
 	"fathom/internal/ownership"
 	"fathom/keymap"
 )
@@ -23,8 +24,8 @@ func cordon() actions.Action {
 		Edit: func(o *unstructured.Unstructured, _ actions.Request) error {
 			return unstructured.SetNestedField(o.Object, true, "spec", "unschedulable")
 		},
-		Preview: func(ctx context.Context, c *cluster.Cluster, t actions.Target, _, _ *unstructured.Unstructured) []string {
-			return []string{staying(ctx, c, t), "New pods will not be scheduled here unless they tolerate the unschedulable taint (DaemonSet pods do)."}
+		Preview: func(ctx context.Context, c *cluster.Cluster, t actions.Target, _, _ *unstructured.Unstructured) impact.Notes {
+			return impact.Notes{impact.Info.Says(staying(ctx, c, t)), impact.Routine.Says("New pods will not be scheduled here unless they tolerate the unschedulable taint (DaemonSet pods do).")}
 		},
 		Done: func(actions.Request) string { return "is cordoned" },
 	})
@@ -38,8 +39,8 @@ func uncordon() actions.Action {
 			unstructured.RemoveNestedField(o.Object, "spec", "unschedulable")
 			return nil
 		},
-		Preview: func(context.Context, *cluster.Cluster, actions.Target, *unstructured.Unstructured, *unstructured.Unstructured) []string {
-			return []string{"New pods can be scheduled here again, subject to the node's taints and conditions."}
+		Preview: func(context.Context, *cluster.Cluster, actions.Target, *unstructured.Unstructured, *unstructured.Unstructured) impact.Notes {
+			return impact.Notes{impact.Routine.Says("New pods can be scheduled here again, subject to the node's taints and conditions.")}
 		},
 		Done: func(actions.Request) string { return "is uncordoned" },
 	})

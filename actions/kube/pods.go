@@ -21,13 +21,3 @@ func GetPod(ctx context.Context, c *cluster.Cluster, t actions.Target) (*corev1.
 		return typed.CoreV1(k).Pods(t.Namespace).Get(ctx, t.Name, metav1.GetOptions{})
 	})
 }
-
-// scratch returns the names of the volumes whose data lives as long as the pod.
-func scratch(pod *corev1.Pod) (names []string) {
-	for _, v := range pod.Spec.Volumes {
-		if v.EmptyDir != nil || v.Ephemeral != nil {
-			names = append(names, v.Name)
-		}
-	}
-	return names
-}

@@ -17,6 +17,7 @@ import (
 	"fathom/cluster"
 	"fathom/cluster/typed"
 	"fathom/internal/figure"
+	"fathom/internal/impact"
 	"fathom/internal/ownership"
 )
 
@@ -29,8 +30,8 @@ func PrunePods() actions.Action {
 		t.Name = "" // one access review for the namespace, not one for each pod
 		return withReading("delete", t, "")
 	}
-	a.Preview = func(_ context.Context, _ *cluster.Cluster, t actions.Target, _ string) ([]string, error) {
-		return []string{t.String() + " will be deleted."}, nil
+	a.Preview = func(_ context.Context, _ *cluster.Cluster, t actions.Target, _ string) (impact.Notes, error) {
+		return impact.Notes{impact.Will(t.Object(), "will be deleted.")}, nil
 	}
 	a.Loses = loss.OfDeletions(func(t actions.Target, live *unstructured.Unstructured, input string) loss.Change {
 		change, owner := describeDeletion(t, live, input), metav1.GetControllerOf(live)

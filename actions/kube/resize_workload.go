@@ -7,6 +7,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/keymap"
 )
 
@@ -19,9 +20,9 @@ func resizeWorkload() actions.Action {
 		Input:     sizesInput(" A dash removes one: cpu=/-"),
 	}, Change{
 		Edit: setSizes,
-		Preview: func(ctx context.Context, c *cluster.Cluster, t actions.Target, before, after *unstructured.Unstructured) []string {
+		Preview: func(ctx context.Context, c *cluster.Cluster, t actions.Target, before, after *unstructured.Unstructured) impact.Notes {
 			if t.Resource == "cronjobs" {
-				return []string{"The next Job will use the new values."}
+				return impact.Notes{impact.Routine.Says("The next Job will use the new values.")}
 			}
 			return previewRightSize(ctx, c, t, before, after)
 		},

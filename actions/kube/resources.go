@@ -11,6 +11,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/keymap"
 )
 
@@ -71,18 +72,18 @@ func resizePod() actions.Action {
 		Input: sizesInput(""),
 	}, Change{
 		Edit: setSizes,
-		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, before, _ *unstructured.Unstructured) []string {
-			lines := []string{"Only this pod will be resized, not its workload: replacement pods will use the old values."}
+		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, before, _ *unstructured.Unstructured) impact.Notes {
+			notes := impact.Notes{impact.Info.Says("Only this pod will be resized, not its workload: replacement pods will use the old values.")}
 			all, _ := containers(before)
 			for _, c := range all {
 				policies, _ := c["resizePolicy"].([]any)
 				for _, p := range policies {
 					if m, _ := p.(map[string]any); m["restartPolicy"] == "RestartContainer" {
-						lines = append(lines, fmt.Sprintf("Container %v will be restarted if its %v changes.", c["name"], m["resourceName"]))
+						notes = append(notes, impact.Warning.Says(fmt.Sprintf("Container %v will be restarted if its %v changes.", c["name"], m["resourceName"])))
 					}
 				}
 			}
-			return lines
+			return notes
 		},
 		Done:    func(actions.Request) string { return "is being resized (Enter shows the allocated resources)" },
 		Already: "already has these requests and limits",

@@ -11,6 +11,7 @@ import (
 	"fathom/cluster"
 	"fathom/internal/diff/edits"
 	"fathom/internal/figure"
+	"fathom/internal/impact"
 	"fathom/internal/mask"
 )
 
@@ -131,14 +132,14 @@ func dropMaskedChecksums(before, after *unstructured.Unstructured) (names []stri
 	return slices.Compact(names)
 }
 
-// withSentence adds to a confirmation, after the line that says what will change.
+// withSentence adds a note to a confirmation.
 func withSentence(action actions.Action, sentence string) actions.Action {
 	try := action.Try
 
 	action.Try = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (actions.Preview, error) {
 		preview, err := try(ctx, c, t, input)
 		if err == nil {
-			preview.Lines = slices.Insert(preview.Lines, min(1, len(preview.Lines)), sentence)
+			preview.Notes = append(preview.Notes, impact.Info.Says(sentence))
 		}
 
 		return preview, err

@@ -103,7 +103,7 @@ func TestRevertSaysWhatARecordingHides(t *testing.T) {
 				preview, err = newRig(t, testactions.Servers{API: api}).Preview(t.Context(), action, webTarget(), "")
 			}
 
-			if said := fmt.Sprint(preview.Lines, err); !strings.Contains(said, c.says) || len(preview.Edits) != c.edits {
+			if said := fmt.Sprint(testactions.Lines(preview), err); !strings.Contains(said, c.says) || len(preview.Edits) != c.edits {
 				t.Errorf("%s: says %s, with the edits %v", name, said, preview.Edits)
 			}
 		})

@@ -8,12 +8,15 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	resourcehelper "k8s.io/component-helpers/resource"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/kubectl/pkg/util/qos"
 
 	"fathom/actions"
 	"fathom/analysis/schedule"
 	"fathom/cluster"
+	"fathom/cluster/typed"
+	"fathom/internal/impact"
+	"fathom/internal/ownership"
 )
 
 // RightSize returns the action that sets requests and limits in a pod template. It never lowers a limit.
@@ -61,36 +64,34 @@ func lowersLimit(o *unstructured.Unstructured, r actions.Request) bool {
 	return false
 }
 
-func previewRightSize(ctx context.Context, c *cluster.Cluster, _ actions.Target, before, after *unstructured.Unstructured) []string {
+func previewRightSize(ctx context.Context, c *cluster.Cluster, _ actions.Target, before, after *unstructured.Unstructured) impact.Notes {
 	old, next := templatePod(ctx, c, before), templatePod(ctx, c, after)
 	if old == nil || next == nil {
 		return nil
 	}
 
-	lines := warnOfNoRoom(ctx, c, old, next)
-
 	switch was, will := qos.ComputePodQOS(old), qos.ComputePodQOS(next); {
 	case was == will:
-		return lines
+		return nil
 	case was == corev1.PodQOSGuaranteed:
-		return append(lines, fmt.Sprintf("The QoS class changes from %s to %s: pods can be evicted earlier, and lose exclusive CPUs.", was, will))
+		return impact.Warning.Each(fmt.Sprintf("The QoS class changes from %s to %s: pods can be evicted earlier, and lose exclusive CPUs.", was, will))
 	default:
-		return append(lines, fmt.Sprintf("The QoS class changes from %s to %s.", was, will))
+		return impact.Info.Each(fmt.Sprintf("The QoS class changes from %s to %s.", was, will))
 	}
 }
 
-func warnOfNoRoom(ctx context.Context, c *cluster.Cluster, old, next *corev1.Pod) []string {
-	options := resourcehelper.PodResourcesOptions{}
-	was, will := resourcehelper.PodRequests(old, options), resourcehelper.PodRequests(next, options)
-	if will.Cpu().Cmp(*was.Cpu()) <= 0 && will.Memory().Cmp(*was.Memory()) <= 0 {
+// templatePod returns nil if a workload has no pod template.
+func templatePod(ctx context.Context, c *cluster.Cluster, workload *unstructured.Unstructured) *corev1.Pod {
+	var template corev1.PodTemplateSpec
+
+	fields, _, _ := unstructured.NestedMap(workload.Object, ownership.TemplatePath(workload.GetKind())...)
+	if runtime.DefaultUnstructuredConverter.FromUnstructured(fields, &template) != nil || len(template.Spec.Containers) == 0 {
 		return nil
 	}
 
-	ctx, cancel := forecastTime(ctx)
-	defer cancel()
+	var ranges []*corev1.LimitRange
+	list := typed.CoreV1(c.Kube().REST()).LimitRanges(workload.GetNamespace()).List
+	_ = cluster.Each(ctx, list, func(r *corev1.LimitRange) { ranges = append(ranges, r) }) // they only fill what the template leaves out
 
-	if why := schedule.Grow(ctx, c.Kube().EachOfKind, next, 1).Why; why != "" {
-		return []string{"Forecast: no node has room for a larger pod beside the current ones (" + why + ")."}
-	}
-	return []string{"Requests increase: a new pod stays Pending if no node that it can use has room."}
+	return schedule.PodOf(&template, workload.GetNamespace(), ranges)
 }

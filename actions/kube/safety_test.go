@@ -21,6 +21,7 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/diff/edits"
+	"fathom/internal/impact"
 	"fathom/internal/testutil/testactions"
 	"fathom/internal/testutil/testclock"
 )
@@ -75,7 +76,17 @@ func TestSafetyCheck(t *testing.T) {
 			for _, line := range loss.Lines {
 				got = append(got, "! "+line)
 			}
-			if got, want := strings.Join(append(got, loss.Warnings...), "\n"), strings.TrimSpace(c.Says); got != want {
+			if loss.MustName {
+				got = append(got, "! the name")
+			}
+			for _, note := range slices.Concat(loss.Notes, loss.OfAll.Notes) {
+				got = append(got, map[impact.Level]string{impact.Routine: ". ", impact.Info: "i ", impact.Unchecked: "? "}[note.Level]+note.InFull())
+			}
+			for _, workload := range loss.OfAll.Workloads {
+				got = append(got, "= "+workload.String())
+			}
+
+			if got, want := strings.Join(got, "\n"), strings.TrimSpace(c.Says); got != want {
 				t.Errorf("got\n%s\nwant\n%s", got, want)
 			}
 		})
@@ -102,7 +113,7 @@ func TestAllKindsAreSearchedOnce(t *testing.T) {
 		marked := []actions.Target{targetOf("Database/a"), targetOf("Database/b")}
 
 		together := w.Action("objects.delete")
-		together.Loses = together.Loses.Together(marked, foreseeFor)
+		together.Loses = together.Loses.Together(marked, drainPreviewFor)
 
 		w.Said = map[string]actions.Preview{}
 		for _, target := range marked {

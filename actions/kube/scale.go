@@ -82,7 +82,6 @@ func scaling(a actions.Action) actions.Action {
 			}
 			return unstructured.SetNestedField(o.Object, want, "spec", "replicas")
 		},
-		Preview: previewScale,
 		Done:    func(r actions.Request) string { return "is scaled to " + r.Input },
 		Already: "already has this number of replicas",
 	})

@@ -9,6 +9,7 @@ import (
 	"fathom/actions"
 	"fathom/cluster"
 	"fathom/internal/figure"
+	"fathom/internal/impact"
 	"fathom/keymap"
 )
 
@@ -56,11 +57,11 @@ func switching(a actions.Action, field string, to bool, done string, follows fun
 			}
 			return unstructured.SetNestedField(o.Object, to, "spec", field)
 		},
-		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, _, after *unstructured.Unstructured) []string {
+		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, _, after *unstructured.Unstructured) impact.Notes {
 			if follows == nil {
 				return nil
 			}
-			return follows(after)
+			return impact.Info.Each(follows(after)...)
 		},
 		Done: func(actions.Request) string { return done },
 	})

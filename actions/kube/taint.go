@@ -17,13 +17,14 @@ import (
 	"fathom/cluster"
 	"fathom/cluster/typed"
 	"fathom/internal/figure"
+	"fathom/internal/impact"
 	"fathom/internal/ownership"
 	"fathom/keymap"
 )
 
 func taint() actions.Action {
 	return With(actions.Action{
-		ID: "nodes.taint", Title: "Taint node", Resources: []string{"nodes"}, Risk: actions.Reversible, Table: true,
+		ID: "nodes.taint", Title: "Taint node", Resources: []string{"nodes"}, Risk: actions.Reversible,
 		Key: keymap.Key{Keys: "T", Help: "taint or untaint"},
 		Input: &actions.Input{
 			Prompt: "KEY=VALUE:EFFECT, or KEY:EFFECT- to remove it", Example: "dedicated=db:NoSchedule",
@@ -188,41 +189,40 @@ func editTaints(o *unstructured.Unstructured, r actions.Request) error {
 }
 
 // previewTaints says what the new taints do to the pods on the node.
-func previewTaints(ctx context.Context, c *cluster.Cluster, t actions.Target, before, after *unstructured.Unstructured) []string {
+func previewTaints(ctx context.Context, c *cluster.Cluster, t actions.Target, before, after *unstructured.Unstructured) impact.Notes {
 	added := loss.AddedTaints(before, after)
 	if len(added) == 0 {
 		return nil
 	}
-	var names []string
-	for _, x := range added {
-		names = append(names, x.ToString())
-	}
+
 	pods, err := loss.ReadPodsOn(ctx, c, t)
 	if err != nil {
-		return []string{"Could not check which pods on the node tolerate this taint."}
+		return impact.Notes{actions.Unchecked("Could not check which pods on the node tolerate this taint.", err)}
 	}
-	var deleted, stay []string
+
+	var details impact.Notes
+	evicted, intolerant := 0, 0
+
 	for i := range pods {
-		p := &pods[i]
-		if ownership.IsFinished(p) {
-			continue
-		}
-		switch until, ends, comes := loss.Tolerance(p, added); {
+		pod := impact.Object{Kind: "Pod", Namespace: pods[i].Namespace, Name: pods[i].Name}
+
+		switch until, ends, comes := loss.Tolerance(&pods[i], added); {
+		case ownership.IsFinished(&pods[i]):
 		case ends && until == 0:
-			deleted = append(deleted, loss.NameOf(p)+"\twill be evicted immediately")
+			evicted, details = evicted+1, append(details, impact.Routine.Each("Evicted immediately.").About(pod)...)
 		case ends:
-			deleted = append(deleted, fmt.Sprintf("%s\twill be evicted after %s", loss.NameOf(p), until))
+			evicted, details = evicted+1, append(details, impact.Routine.Each(fmt.Sprintf("Evicted after %s.", until)).About(pod)...)
 		case !comes:
-			stay = append(stay, loss.NameOf(p)+"\twill keep running, but cannot be rescheduled here")
+			intolerant, details = intolerant+1, append(details, impact.Routine.Each("Not evicted, but cannot be rescheduled here.").About(pod)...)
 		}
 	}
-	what := strings.Join(names, " and ")
-	line := fmt.Sprintf("All pods on the node tolerate %s.", what)
-	switch n := len(deleted); {
-	case n > 0:
-		line = fmt.Sprintf("Taint %s will evict %s, ignoring PodDisruptionBudgets. Drain the node instead to respect PDBs.", what, figure.Plural(n, "pod"))
-	case len(stay) > 0:
-		line = fmt.Sprintf("The scheduler will keep new pods off this node unless they tolerate %s.", what)
+
+	switch {
+	case evicted > 0:
+		return append(details, impact.Info.Says("Evicts "+figure.Plural(evicted, "pod")+", ignoring PDBs. A drain would respect them."))
+	case intolerant > 0:
+		return append(details, impact.Routine.Says("The scheduler will keep new pods off this node unless they tolerate the taint."))
+	default:
+		return impact.Routine.Each("All pods on the node tolerate the taint.")
 	}
-	return append(append([]string{line}, deleted...), stay...)
 }

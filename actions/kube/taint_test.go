@@ -96,12 +96,12 @@ func testTaintSaysWhoHasToGo(t *testing.T) {
 	// The answer to the dry run is the object as it would be.
 	api.Set(testactions.NodePath, taintedNode(""))
 	got := r.Previewed("nodes.taint", "db:NoExecute", testactions.NodeTarget())
-	testactions.WantContains(t, got, "Taint db:NoExecute will evict 2 pods, ignoring PodDisruptionBudgets", "shop/plain\twill be evicted immediately", "shop/while\twill be evicted after 5m0s")
+	testactions.WantContains(t, got, "Evicts 2 pods, ignoring PDBs", "shop/plain: Evicted immediately", "shop/while: Evicted after 5m0s")
 	if strings.Contains(got, "forever") {
 		t.Errorf("a pod that tolerates the taint is named: %s", got)
 	}
 	api.Set(testactions.NodePath, taintedNode(""))
-	if got = r.Previewed("nodes.taint", "db:NoSchedule", testactions.NodeTarget()); !strings.Contains(got, "shop/plain\twill keep running, but cannot be rescheduled here") || strings.Contains(got, "while") {
+	if got = r.Previewed("nodes.taint", "db:NoSchedule", testactions.NodeTarget()); !strings.Contains(got, "shop/plain: Not evicted, but cannot be rescheduled here") || strings.Contains(got, "while") {
 		t.Errorf("said %s", got)
 	}
 }

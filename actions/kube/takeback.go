@@ -15,6 +15,7 @@ import (
 	"fathom/actions"
 	"fathom/cluster"
 	"fathom/internal/diff/edits"
+	"fathom/internal/impact"
 	"fathom/internal/manifests"
 	"fathom/internal/oneshot"
 )
@@ -95,32 +96,32 @@ func recreation(u *actions.Undo) actions.Action {
 	}
 
 	preview := a.Preview
-	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
-		lines, err := preview(ctx, c, t, input)
+	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (impact.Notes, error) {
+		notes, err := preview(ctx, c, t, input)
 		if err != nil {
 			return nil, err
 		}
 
-		return slices.Insert(lines, 1, "The "+t.Kind+" will run again from the start, even if it had completed."), nil
+		return append(notes, impact.Warning.Says("The "+t.Kind+" will run again from the start, even if it had completed.")), nil
 	}
 
 	return a
 }
 
 // returning says what is different once an object has been created again.
-func returning(o *unstructured.Unstructured) (lines []string) {
+func returning(o *unstructured.Unstructured) (notes impact.Notes) {
 	switch o.GetKind() {
 	case "Namespace":
-		lines = append(lines, "The namespace will be re-created empty: its contents will not be restored.")
+		notes = append(notes, impact.Warning.Says("The namespace will be re-created empty: its contents will not be restored."))
 	case "Service":
 		if ip, _, _ := unstructured.NestedString(o.Object, "spec", "clusterIP"); ip == "" {
-			lines = append(lines, "The Service will get a new cluster IP.")
+			notes = append(notes, impact.Info.Says("The Service will get a new cluster IP."))
 		}
 	}
 	if owner := metav1.GetControllerOf(o); owner != nil {
-		lines = append(lines, fmt.Sprintf("Owned by %s %s. If the owner has created a replacement, Kubernetes will delete this object again.", owner.Kind, owner.Name))
+		notes = append(notes, impact.Warning.Says(fmt.Sprintf("Owned by %s %s. If the owner has created a replacement, Kubernetes will delete this object again.", owner.Kind, owner.Name)))
 	}
-	return lines
+	return notes
 }
 
 // uncreate returns the action that deletes what the change has created. It says who has changed that since.
@@ -128,8 +129,8 @@ func uncreate(u *actions.Undo) actions.Action {
 	_, does, _ := strings.Cut(u.Action, ".")
 	a := deletion(actions.Action{ID: "undo." + does, Title: "Undo", Resources: []string{actions.AnyObject}, RiskOf: deletionRisk}, "")
 	preview := a.Preview
-	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
-		lines, err := preview(ctx, c, t, input)
+	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (impact.Notes, error) {
+		notes, err := preview(ctx, c, t, input)
 		if err != nil {
 			return nil, err
 		}
@@ -139,10 +140,10 @@ func uncreate(u *actions.Undo) actions.Action {
 		}
 		for _, f := range o.GetManagedFields() {
 			if f.Manager != fieldManager && f.Subresource != "status" && !strings.HasPrefix(f.Manager, "kube-") && f.Time != nil {
-				lines = append(lines, fmt.Sprintf("Later changes by %s (at %s) will be lost.", f.Manager, f.Time.Format("2006-01-02 15:04:05 MST")))
+				notes = append(notes, impact.Warning.Says(fmt.Sprintf("Later changes by %s (at %s) will be lost.", f.Manager, f.Time.Format("2006-01-02 15:04:05 MST"))))
 			}
 		}
-		return lines, nil
+		return notes, nil
 	}
 	return a
 }
@@ -165,15 +166,15 @@ func takeBack(u actions.Undo, plain, secret []edits.Edit, stays []string) action
 			}
 			return nil
 		},
-		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, _, _ *unstructured.Unstructured) []string {
-			var lines []string
+		Preview: func(_ context.Context, _ *cluster.Cluster, _ actions.Target, _, _ *unstructured.Unstructured) impact.Notes {
+			var notes impact.Notes
 			if u.Unended != "" {
-				lines = append(lines, fmt.Sprintf("%q has no recorded outcome. If it is still running in another fathom process, stop it there first.", u.Unended))
+				notes = append(notes, impact.Warning.Says(fmt.Sprintf("%q has no recorded outcome. If it is still running in another fathom process, stop it there first.", u.Unended)))
 			}
 			if len(stays) == 0 {
-				return lines
+				return notes
 			}
-			return append(lines, "fathom does not store secret values. Not restored: "+strings.Join(stays, ", ")+".")
+			return append(notes, impact.Warning.Says("fathom does not store secret values. Not restored: "+strings.Join(stays, ", ")+"."))
 		},
 		Done: func(actions.Request) string { return "was reverted to its previous state" },
 	})

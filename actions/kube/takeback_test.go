@@ -37,7 +37,7 @@ func TestUndoSaysWhatRunsAgain(t *testing.T) {
 			preview, err := w.Preview(t.Context(), action, target, input)
 			testactions.Must(t, err)
 
-			if text := strings.Join(preview.Lines, "\n"); strings.Contains(text, "will run again") != c.runsAgain {
+			if text := strings.Join(testactions.Lines(preview), "\n"); strings.Contains(text, "will run again") != c.runsAgain {
 				t.Error(text)
 			}
 		})

@@ -9,6 +9,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/impact"
 )
 
 const anotherVolume = "another volume" // what the user types if a deleted claim cannot get its volume back
@@ -27,15 +28,15 @@ func volumeOf(o map[string]any) string {
 func createClaim(volume string) actions.Action {
 	a := creation("undo.create", "Undo", actions.AnyObject)
 	preview, create := a.Preview, a.Do
-	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) ([]string, error) {
-		lines, err := preview(ctx, c, t, input)
+	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (impact.Notes, error) {
+		notes, err := preview(ctx, c, t, input)
 		if err != nil || c.ReadOnly() {
-			return lines, err
+			return notes, err
 		}
 		if err := release(ctx, c, actions.DryRun(volumeTarget(volume), ""), t); err != nil {
-			return lines, &actions.Refusal{Override: anotherVolume, Reason: fmt.Sprintf("The PVC cannot be rebound to PersistentVolume %s: %s. If the PVC binds to another volume, it will not have the original data.", volume, actions.Judge(err).Message)}
+			return notes, &actions.Refusal{Override: anotherVolume, Reason: fmt.Sprintf("The PVC cannot be rebound to PersistentVolume %s: %s. If the PVC binds to another volume, it will not have the original data.", volume, actions.Judge(err).Message)}
 		}
-		return append(lines, fmt.Sprintf("The PVC will be rebound to PersistentVolume %s, with its data.", volume)), nil
+		return append(notes, impact.Info.Says(fmt.Sprintf("The PVC will be rebound to PersistentVolume %s, with its data.", volume))), nil
 	}
 	a.Steps = func(_ context.Context, _ *cluster.Cluster, r actions.Request) ([]actions.Step, error) {
 		again := actions.Step{Title: "Create " + r.Target.String(), Verb: a.Verb, Do: create, Verify: a.Verify}

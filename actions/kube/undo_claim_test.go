@@ -42,7 +42,7 @@ func testUndeleteClaim(t *testing.T) {
 			c.Override(refused.Override)
 		} else {
 			testactions.Must(t, err)
-			testactions.WantContains(t, strings.Join(about.Lines, "\n"), "will be rebound to PersistentVolume disk-b")
+			testactions.WantContains(t, strings.Join(testactions.Lines(about), "\n"), "will be rebound to PersistentVolume disk-b")
 		}
 		o = r.Run(t.Context(), c, nil)[0]
 		sent := api.Mutations()

@@ -2,11 +2,8 @@ package kube
 
 import (
 	"maps"
-	"strings"
 	"testing"
 
-	corev1 "k8s.io/api/core/v1"
-	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -39,16 +36,6 @@ func TestJobOfCronJob(t *testing.T) {
 	if by := metav1.GetControllerOf(job); by == nil || by.UID != "u" || by.BlockOwnerDeletion != nil || job.GetLabels()["a"] != "b" || job.GetFinalizers() != nil {
 		t.Errorf("job %v", job)
 	}
-}
-
-func TestForecastWithTwoBudgets(t *testing.T) {
-	pods := []corev1.Pod{placedPod("node-1", "cart-1", "ReplicaSet", "1"), placedPod("node-1", "cart-2", "ReplicaSet", "1"), placedPod("node-1", "agent-1", "DaemonSet", "0")}
-	pods[1].Status.Phase, pods[2].Status.Phase = corev1.PodPending, corev1.PodFailed
-	f := newForecast(workingNode("node-1", "8"), pods)
-	all := policyv1.PodDisruptionBudgetSpec{Selector: &metav1.LabelSelector{}}
-	f.ask([]policyv1.PodDisruptionBudget{{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "a"}, Spec: all}, {ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "b"}, Spec: all}})
-	testactions.WantContains(t, strings.Join(f.lines(), "\n"), "2 pods evicted", "The drain will fail", "shop/cart-1\tcannot be evicted: selected by PDBs a and b",
-		"shop/cart-2\twill be replaced", "shop/agent-1\thas finished")
 }
 
 func TestInputsThatKubectlRefuses(t *testing.T) {

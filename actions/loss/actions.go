@@ -44,7 +44,7 @@ func OfWrites(writes Writes) actions.LossCheck {
 			losses[i] = summarize(t, all, err)
 		})
 
-		return losses
+		return s.withWorkloads(ctx, losses)
 	}
 }
 
@@ -79,8 +79,17 @@ func OfDeletions(describe func(t actions.Target, live *unstructured.Unstructured
 			}
 		})
 
-		return losses
+		return s.withWorkloads(ctx, losses)
 	}
+}
+
+func (s *Survey) withWorkloads(ctx context.Context, losses []actions.Loss) []actions.Loss {
+	whole := s.Workloads(ctx)
+	for i := range losses {
+		losses[i].OfAll = whole
+	}
+
+	return losses
 }
 
 // readMarked reads one of the marked objects of a namespace. Pods are deleted by the hundred, so many take one list.
@@ -128,17 +137,17 @@ type checkedChange struct {
 
 func (s *Survey) checkAt(ctx context.Context, place int, change Change) checkedChange {
 	result, err := s.Check(ctx, change)
-	return checkedChange{Result: result, place: place, target: change.Target, ends: change.Ends, err: err, versions: s.versionsOf(change)}
+	return checkedChange{Result: result, place: place, target: change.Target, ends: change.Ends, err: err, versions: s.versionsOf(change, result)}
 }
 
-func (s *Survey) versionsOf(c Change) []actions.Versions {
+func (s *Survey) versionsOf(c Change, result Result) []actions.Versions {
 	switch {
 	case s.again || c.operation() == 0:
 		return nil
 	case s.versions.Add(1) > actions.MostVersions:
 		return []actions.Versions{{Target: c.Target}}
 	default:
-		return []actions.Versions{{Target: c.Target, Before: c.Before, After: c.After, Orphans: c.Orphans}}
+		return []actions.Versions{{Target: c.Target, Before: c.Before, After: c.After, Orphans: c.Orphans, Displaces: result.Displaced(), IsDrain: c.Evicts}}
 	}
 }
 
@@ -151,7 +160,6 @@ func summarize(t actions.Target, all []checkedChange, err error) actions.Loss {
 		loss.Unread = err
 	}
 
-	var warnings actions.Warnings
 	for _, change := range all {
 		loss.Claims = append(loss.Claims, change.Claims...)
 		loss.Checked = append(loss.Checked, change.target)
@@ -160,6 +168,7 @@ func summarize(t actions.Target, all []checkedChange, err error) actions.Loss {
 			loss.Checked = append(loss.Checked, podKind.target(pod.Namespace, pod.Name))
 		}
 
+		loss.MustName = loss.MustName || change.DeletesEmptyClaims
 		if len(change.Lost) > 0 || change.err != nil {
 			loss.AtRisk = append(loss.AtRisk, change.target)
 		}
@@ -169,13 +178,12 @@ func summarize(t actions.Target, all []checkedChange, err error) actions.Loss {
 
 		if t.Several() {
 			loss.Lines = append(loss.Lines, actions.Headed(change.target, change.Lost)...)
-			warnings.Add(change.target, change.Warnings)
+			loss.Notes = append(loss.Notes, change.Notes.About(change.target.Object())...)
 		} else {
 			loss.Lines = append(loss.Lines, change.Lost...)
-			loss.Warnings = append(loss.Warnings, change.Warnings...)
+			loss.Notes = append(loss.Notes, change.Notes...)
 		}
 	}
-	loss.Warnings = append(loss.Warnings, warnings.Lines()...)
 
 	return loss
 }

@@ -18,6 +18,7 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/figure"
+	"fathom/internal/impact"
 	"fathom/internal/ownership"
 	"fathom/internal/rolling"
 )
@@ -121,7 +122,7 @@ func (s *Survey) checkPodAdoption(ctx context.Context, c Change) (Result, error)
 	}
 	ended.pods = append(ended.pods, pod)
 
-	return Result{Warnings: []string{line}, ending: ended}, nil
+	return Result{Notes: impact.Warning.Each(line), ending: ended}, nil
 }
 
 // describeAdoptedMember is for a pod that a StatefulSet adopts. adopts begins the sentence.
@@ -160,7 +161,7 @@ func (s *Survey) checkSetAdoption(ctx context.Context, c Change) (Result, error)
 		"ReplicaSet %s is then an old revision, which may be deleted too.",
 		by.GetName(), figure.Plural(numberAt(c.After, 1, "spec", "replicas"), "pod"), c.Target.Name)
 
-	result := Result{Warnings: []string{line}, ending: s.endSurplus(ctx, c, 0)}
+	result := Result{Notes: impact.Warning.Each(line), ending: s.endSurplus(ctx, c, 0)}
 	result.add(s.describeOwnedBy(ctx, "revision", roots{namespace: c.Target.Namespace, uids: sets.New(c.Before.GetUID())}))
 
 	return result, nil
@@ -220,7 +221,7 @@ func (s *Survey) checkAdoptedPods(ctx context.Context, c Change) (Result, error)
 	line := fmt.Sprintf("The %s will adopt %s. Up to %s will be deleted as surplus or outdated, among: %s.", own.Kind,
 		figure.Plural(adopted, "existing pod"), figure.Plural(ended.count(), "pod"), namePods(c.Target.Namespace, ended.pods))
 
-	return Result{Warnings: []string{line}, ending: ended}, nil
+	return Result{Notes: impact.Warning.Each(line), ending: ended}, nil
 }
 
 // findClaimedPods returns the active pods that a workload has after a change, and how many of them it adopts.

@@ -84,7 +84,7 @@ func (s *Survey) checkMaxReplicas(ctx context.Context, c Change) (Result, error)
 	result := warning(fmt.Sprintf("The autoscaler will scale %s %s down to %d at once: %s will be deleted.",
 		scaled.Kind, target.Name, most, figure.Plural(have-most, "pod")))
 	if scaled != statefulSetKind {
-		result.ending = s.endSurplus(ctx, scaling, most)
+		result.ending = s.scaleDown(ctx, scaling, most)
 		return result, nil
 	}
 

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/actions"
+	"fathom/internal/impact"
 	"fathom/internal/ownership"
 )
 
@@ -40,7 +41,7 @@ func (s *Survey) describeCascade(ctx context.Context, c Change, surprise bool) R
 	}
 
 	if pod, ok := podOf(c); ok && !IsMirror(pod) {
-		result.ending = ending{pods: []*corev1.Pod{pod}, abrupt: true, searched: true}
+		result.ending = ending{pods: []*corev1.Pod{pod}, fate: impact.Replaced, searched: true}
 	}
 
 	if !c.Orphans {
@@ -62,6 +63,11 @@ func (s *Survey) describeStoredData(ctx context.Context, c Change, surprise bool
 		}
 	}
 
+	if c.Target.Resource == claimKind.resource && stringAt(c.Before, "spec", "volumeName") == "" {
+		s.unbound = append(s.unbound, c.Target.Name)
+		return Result{}
+	}
+
 	return lost(StoredData(ctx, s.Cluster, c.Target, c.Before)...)
 }
 
@@ -74,7 +80,13 @@ func (s *Survey) describeDependents(ctx context.Context, c Change, surprise bool
 	}
 
 	result := s.endDependentPods(ctx, found)
-	result.ending.abrupt = own == replicaSetKind && metav1.GetControllerOf(c.Before) != nil // its Deployment remains
+	switch isRevision := own == replicaSetKind && metav1.GetControllerOf(c.Before) != nil; {
+	case len(result.ending.pods) == 0, c.operation() != deletion, own == jobKind, own == cronJobKind: // a Job has a sentence
+	case isRevision:
+		result.ending.fate = impact.Replaced
+	default:
+		result.ending.fate = impact.Deleted
+	}
 
 	claims := found.claims(slices.Concat(ending, result.ending.pods))
 	if isStatefulSet(c.Target) {
@@ -178,7 +190,7 @@ func (s *Survey) checkOrphans(ctx context.Context, c Change) (Result, error) {
 		return Result{}, nil
 	}
 	if c.Target.Namespace == "" { // nothing is lost, which is not worth a list of everything in the cluster
-		return warning("Dependents will be orphaned."), nil
+		return info("Dependents will be orphaned."), nil
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
@@ -190,9 +202,9 @@ func (s *Survey) checkOrphans(ctx context.Context, c Change) (Result, error) {
 	of := roots{uids: sets.New(c.Before.GetUID())}
 	orphans := filter(search.objects, func(d *dependent) bool { return slices.ContainsFunc(d.owners, of.include) })
 
-	result := warning("No dependents to orphan.")
+	result := info("No dependents to orphan.")
 	if len(orphans) > 0 {
-		result = warning("These dependents will be orphaned: " + groupByKind(c.Target.Namespace, orphans) + ".")
+		result = info("These dependents will be orphaned: " + groupByKind(c.Target.Namespace, orphans) + ".")
 	}
 	result.add(search.unread.describe())
 

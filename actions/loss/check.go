@@ -9,6 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/actions"
+	"fathom/internal/figure"
+	"fathom/internal/impact"
 )
 
 // Change is one creation, update or deletion of an object, whichever action makes it.
@@ -32,6 +34,8 @@ type Change struct {
 	// The action's own preview names their local data. EndsUnread is why they could not be listed.
 	Ends       []*corev1.Pod
 	EndsUnread error
+	// Evicts means that they go through the eviction API, which obeys PDBs.
+	Evicts bool
 }
 
 type operation uint8
@@ -57,9 +61,11 @@ func (c Change) operation() operation {
 
 // Result is what follows from a change. Its lines are untrusted text.
 type Result struct {
-	Lost     []string         // data that cannot be had again, which requires typing the name
-	Warnings []string         // other consequences, and the checks that could not be made
-	Claims   []actions.Target // see [actions.Loss]
+	Lost   []string         // data that cannot be had again, which requires typing the name
+	Notes  impact.Notes     // other consequences, and the checks that could not be made
+	Claims []actions.Target // see [actions.Loss]
+	// DeletesEmptyClaims requires the name too, because a PVC may be bound at any moment.
+	DeletesEmptyClaims bool
 
 	ending ending
 	values int // how many lines of Lost are about overwritten secret values
@@ -67,14 +73,27 @@ type Result struct {
 
 func lost(lines ...string) Result    { return Result{Lost: lines} }
 func lostValues(line string) Result  { return Result{Lost: []string{line}, values: 1} }
-func warning(lines ...string) Result { return Result{Warnings: lines} }
+func warning(lines ...string) Result { return Result{Notes: impact.Warning.Each(lines...)} }
+func info(lines ...string) Result    { return Result{Notes: impact.Info.Each(lines...)} }
+func routine(lines ...string) Result { return Result{Notes: impact.Routine.Each(lines...)} }
+
+// Displaced returns the pods that have to leave a changed node.
+func (r Result) Displaced() []*corev1.Pod {
+	if !r.ending.leavesNode {
+		return nil
+	}
+
+	return filter(r.ending.pods, func(pod *corev1.Pod) bool { return !isDaemonPod(pod) })
+}
 
 // LosesMoreThanValues reports whether anything is lost besides the secret values that the change overwrites.
 func (r Result) LosesMoreThanValues() bool { return len(r.Lost) > r.values }
 
 func (r *Result) add(other Result) {
 	r.Lost = append(r.Lost, other.Lost...)
-	r.Warnings = append(r.Warnings, filter(other.Warnings, func(line string) bool { return !slices.Contains(r.Warnings, line) })...)
+	r.Notes = append(r.Notes, filter(other.Notes, func(note impact.Note) bool {
+		return !slices.ContainsFunc(r.Notes, func(known impact.Note) bool { return known.Text == note.Text })
+	})...)
 	r.ending.add(other.ending)
 	r.values += other.values
 }
@@ -114,7 +133,7 @@ var rules = slices.Concat(
 		{check: (*Survey).checkMaskedValues, on: update},
 		{check: (*Survey).checkUnkept, on: deletion},
 		{check: (*Survey).checkRecreation, on: deletion},
-		{check: (*Survey).checkBudgets, on: deletion, resources: []string{"pods"}},
+		{check: (*Survey).checkNewWorkload, on: creation},
 		{check: (*Survey).checkManagers, on: creation | update},
 	},
 )
@@ -127,7 +146,12 @@ func (s *Survey) Check(ctx context.Context, change Change) (Result, error) {
 	}
 
 	own := &Survey{shared: s.shared}
-	result := Result{ending: ending{pods: change.Ends, unread: change.EndsUnread, abrupt: true, localDataNamed: true}}
+	result := Result{ending: ending{pods: change.Ends, unread: change.EndsUnread, localDataNamed: true}}
+	if change.Evicts {
+		result.ending.fate, result.ending.evicted, result.ending.leavesNode = impact.Replaced, true, true
+		s.noteEnding(change, result.ending)
+	}
+
 	var errs []error
 
 	for _, r := range rules {
@@ -136,12 +160,16 @@ func (s *Survey) Check(ctx context.Context, change Change) (Result, error) {
 		}
 
 		found, err := r.check(own, ctx, change)
+		s.noteEnding(change, found.ending)
 		result.add(found)
 		errs = append(errs, err)
 	}
 
 	result.add(own.describeEnding(ctx, change.Target.Namespace, result.ending))
-	result.Claims = own.deleted
+	result.Claims, result.DeletesEmptyClaims = own.deleted, len(own.unbound) > 0
+	if result.DeletesEmptyClaims {
+		result.add(info("PVC " + figure.Some(own.unbound, maxNamed) + " is not bound to a volume, so deleting it loses no data."))
+	}
 
 	return result, errors.Join(errs...)
 }

@@ -59,7 +59,7 @@ func TestCheckOfOneObject(t *testing.T) {
 	} {
 		result, err := survey.Check(t.Context(), patchOf(t, c.object, c.patch))
 
-		got := strings.Join(append(result.Lost, result.Warnings...), "\n")
+		got := strings.Join(append(result.Lost, result.Notes.Lines()...), "\n")
 		if err != nil || !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%s with %s: got %q, %v; want %q", c.object, c.patch, got, err, c.want)
 		}

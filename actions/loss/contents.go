@@ -87,9 +87,6 @@ func StoredData(ctx context.Context, c *cluster.Cluster, t actions.Target, o *un
 	volume := o
 	if t.Resource == "persistentvolumeclaims" {
 		name, _, _ := unstructured.NestedString(o.Object, "spec", "volumeName")
-		if name == "" {
-			return []string{"The PVC is not bound, so no data will be lost."}
-		}
 		var err error
 		if volume, err = actions.GetObject(ctx, c, volumeTarget(name), ""); err != nil {
 			return []string{"Data may be lost: could not read the volume's reclaim policy."}

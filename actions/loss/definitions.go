@@ -88,7 +88,7 @@ func (s *Survey) checkDefinition(ctx context.Context, c Change) (Result, error) 
 	result, errDropped := s.checkDroppedVersions(ctx, was, is)
 	pruned, errPruned := s.describePruning(ctx, was, is)
 	result.Lost = append(pruned.Lost, result.Lost...)
-	result.Warnings = append(pruned.Warnings, result.Warnings...)
+	result.Notes = append(pruned.Notes, result.Notes...)
 
 	return result, errors.Join(errPruned, errDropped)
 }

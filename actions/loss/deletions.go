@@ -5,14 +5,12 @@ import (
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
-	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/labels"
 
 	"fathom/actions"
-	"fathom/cluster/typed"
 	"fathom/internal/figure"
+	"fathom/internal/impact"
 	"fathom/internal/ownership"
 )
 
@@ -31,8 +29,6 @@ func (s *Survey) checkWorkloadDeletion(_ context.Context, c Change) (Result, err
 		return " " + figure.Plural(count, "running "+unit) + " will be terminated."
 	}
 
-	pods := numberAt(c.Before, numberAt(c.Before, 0, "status", "currentNumberScheduled"), "status", "replicas")
-
 	switch own := kindOf(c.Target); {
 	case c.Orphans:
 	case own == jobKind:
@@ -40,8 +36,9 @@ func (s *Survey) checkWorkloadDeletion(_ context.Context, c Change) (Result, err
 	case own == cronJobKind:
 		active, _, _ := unstructured.NestedSlice(c.Before.Object, "status", "active")
 		return warning("The CronJob's Jobs, pods and logs will also be deleted." + running(len(active), "Job")), nil
-	case own.runsPods() && pods > 0:
-		return warning(fmt.Sprintf("All its pods (%d) will be deleted with it.", pods)), nil
+	case isOwnWorkload(c):
+		pods := numberAt(c.Before, numberAt(c.Before, 0, "status", "currentNumberScheduled"), "status", "replicas")
+		return Result{Notes: impact.Routine.Each(fmt.Sprintf("All its pods (%d) will be deleted with it.", pods)), ending: ending{fate: impact.Deleted}}, nil
 	}
 
 	return Result{}, nil
@@ -76,54 +73,31 @@ func (s *Survey) checkRecreation(_ context.Context, c Change) (Result, error) {
 		return Result{}, nil
 	}
 	if pod, ok := podOf(c); ok {
-		return warning(describeReplacement(pod)), nil
+		return describeReplacement(pod), nil
 	}
 	if owner := metav1.GetControllerOf(c.Before); owner != nil {
 		return warning(fmt.Sprintf("Controlled by %s %s, which may re-create it.", owner.Kind, owner.Name)), nil
 	}
 
-	return warning(WhoReverts(c.Before)...), nil
+	return whoReverts(c.Before), nil
 }
 
-func describeReplacement(pod *corev1.Pod) string {
+// describeReplacement says what the row of the pod's workload does not.
+func describeReplacement(pod *corev1.Pod) Result {
 	switch owner := metav1.GetControllerOf(pod); {
 	case IsMirror(pod):
-		return "This is a mirror pod, which the kubelet will re-create. The static pod's containers keep running."
+		return info("This is a mirror pod, which the kubelet will re-create. The static pod's containers keep running.")
 	case owner == nil:
-		return "The pod has no controller and will not be re-created."
+		return Result{}
 	case owner.Kind == "StatefulSet":
-		return fmt.Sprintf("StatefulSet %s will re-create the pod with the same name.", owner.Name)
+		return routine("The StatefulSet will re-create the pod with the same name.")
 	case ownership.IsFinished(pod) && (owner.Kind == "Job" || owner.Kind == "ReplicaSet"):
-		return fmt.Sprintf("The pod belongs to %s %s and has finished; its logs will also be deleted.", owner.Kind, owner.Name)
+		return info("The pod has finished; its logs will also be deleted.")
 	case owner.Kind == "Job":
-		return fmt.Sprintf("Job %s will count this as a failure, and create a replacement unless it has reached its backoffLimit.", owner.Name)
+		return warning(fmt.Sprintf("Job %s will count this as a failure, and create a replacement unless it has reached its backoffLimit.", owner.Name))
+	case ownership.IsFinished(pod):
+		return warning(fmt.Sprintf("%s %s may run the pod again.", owner.Kind, owner.Name))
 	default:
-		return fmt.Sprintf("%s %s will create a replacement, unless it is scaled down or being deleted.", owner.Kind, owner.Name)
+		return Result{}
 	}
-}
-
-// checkBudgets names the PDBs that cover a pod. Deleting ignores them; evicting does not.
-func (s *Survey) checkBudgets(ctx context.Context, c Change) (Result, error) {
-	if pod, ok := podOf(c); s.again || ok && ownership.IsFinished(pod) { // no PDB protects a finished pod
-		return Result{}, nil
-	}
-
-	budgets, err := s.budgets.Get(c.Target.Namespace, func() ([]*policyv1.PodDisruptionBudget, error) {
-		client := typed.PolicyV1(s.Cluster.Kube().REST()).PodDisruptionBudgets(c.Target.Namespace)
-		return actions.ListAll[*policyv1.PodDisruptionBudget](ctx, "the PodDisruptionBudgets", client.List)
-	})
-	if err != nil {
-		return warning("Could not read PodDisruptionBudgets. Deleting a pod bypasses them."), nil
-	}
-
-	var lines []string
-	for _, budget := range budgets {
-		selector, err := metav1.LabelSelectorAsSelector(budget.Spec.Selector)
-		if err == nil && selector.Matches(labels.Set(c.Before.GetLabels())) {
-			allowed := figure.Plural(int(budget.Status.DisruptionsAllowed), "disruption")
-			lines = append(lines, fmt.Sprintf("PodDisruptionBudget %s currently allows %s. Deleting the pod bypasses the PDB.", budget.Name, allowed))
-		}
-	}
-
-	return warning(lines...), nil
 }

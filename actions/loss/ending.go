@@ -14,7 +14,9 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/figure"
+	"fathom/internal/impact"
 	"fathom/internal/ownership"
+	"fathom/internal/rolling"
 )
 
 // ending is the pods that a change ends. Rules only find them; [Survey.describeEnding] says what ends with them.
@@ -23,7 +25,14 @@ type ending struct {
 	spared int   // so many of them stay, but their controller chooses which
 	unread error // why there may be others
 
-	abrupt         bool // their workload remains, and does not wait for replacements
+	// Without a fate, the pods count for no workload's row, because it is too uncertain which of them end.
+	fate          impact.Fate
+	pace          *rolling.Workload // of a rollout; nil if the pods end at once
+	isNewlyAbrupt bool              // see [impact.Workload]
+	mayEndReady   bool              // the controller may spare pods that are not ready
+	leavesNode    bool              // they may no longer stay on their node
+	evicted       bool
+
 	searched       bool // their dependents have been named
 	localDataNamed bool
 }
@@ -32,13 +41,13 @@ func (e *ending) add(other ending) {
 	unread := cmp.Or(e.unread, other.unread)
 
 	switch {
-	case len(e.pods) == 0:
+	case len(e.pods) == 0 && (len(other.pods) > 0 || e.fate == ""):
 		*e = other
 	case len(other.pods) > 0:
 		known := uidsOf(e.pods)
 		e.pods = slices.Concat(e.pods, filter(other.pods, func(pod *corev1.Pod) bool { return !known.Has(pod.UID) }))
 		e.spared = min(e.spared, other.spared)
-		e.abrupt = e.abrupt || other.abrupt
+		e.leavesNode = e.leavesNode || other.leavesNode
 		e.searched = e.searched && other.searched
 		e.localDataNamed = e.localDataNamed && other.localDataNamed
 	}
@@ -78,9 +87,6 @@ func (s *Survey) describeEnding(ctx context.Context, from string, e ending) Resu
 	}
 	for _, namespace := range namespaces {
 		result.add(s.describeHeldClaims(ctx, from, byNamespace[namespace], e.count()))
-	}
-	if e.abrupt && !s.again {
-		result.add(s.describeOutages(ctx, from, e.pods))
 	}
 	if !e.localDataNamed {
 		result.add(describeLocalData(e))
@@ -232,7 +238,7 @@ func describeLocalData(e ending) Result {
 // endPodsOn ends some of a node's pods. Static pods keep running, whatever happens to their mirror pods.
 func (s *Survey) endPodsOn(ctx context.Context, node actions.Target, ends func(*corev1.Pod) bool) Result {
 	pods, err := s.podsOn.Get(node.Name, func() ([]corev1.Pod, error) { return ReadPodsOn(ctx, s.Cluster, node) })
-	ended := ending{unread: err, abrupt: true}
+	ended := ending{unread: err, fate: impact.Replaced, leavesNode: true}
 
 	for i := range pods {
 		if pod := &pods[i]; !IsMirror(pod) && ends(pod) {

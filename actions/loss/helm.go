@@ -9,6 +9,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/internal/manifests"
 )
 
@@ -20,7 +21,8 @@ type Helm struct {
 	claims   []actions.Target
 
 	reconcilers []string
-	warnings    actions.Warnings
+	notes       impact.Notes
+	mustName    bool
 }
 
 // Claims returns the volume claims that go, although they are not in the manifests.
@@ -64,14 +66,20 @@ func (l *Helm) NoteReconciler(o *unstructured.Unstructured) {
 	}
 }
 
-// Warnings returns the consequences that destroy no data, as untrusted text.
-func (l *Helm) Warnings() []string {
-	var lines []string
+// MustName reports whether the name of the release has to be typed.
+func (l *Helm) MustName() bool { return len(l.Lines) > 0 || l.mustName }
+
+// Impact returns all that the checks have found. Call it after the last.
+func (l *Helm) Impact(ctx context.Context) impact.Impact {
+	found := impact.Impact{Notes: impact.Loss.Each(l.Lines...)}
 	for _, name := range l.reconcilers {
-		lines = append(lines, "Managed by "+name+", which may revert this: suspend it first, or change its source instead.")
+		found.Notes = append(found.Notes, impact.Warning.Says("Managed by "+name+", which may revert this: suspend it first, or change its source instead."))
 	}
 
-	return append(lines, l.warnings.Lines()...)
+	if found.Notes = append(found.Notes, l.notes...); l.survey != nil {
+		found.Add(l.survey.Workloads(ctx))
+	}
+	return found
 }
 
 // Apply checks what Helm writes to take an object from one manifest to another. live and from are nil if there is none.
@@ -87,7 +95,7 @@ func (l *Helm) Apply(ctx context.Context, c *cluster.Cluster, t actions.Target, 
 	}
 	if err == nil {
 		result, err = l.surveyOf(c).Check(ctx, change)
-		l.Versions = append(l.Versions, l.survey.versionsOf(change)...)
+		l.Versions = append(l.Versions, l.survey.versionsOf(change, result)...)
 	}
 
 	l.note(t, result, err)
@@ -100,7 +108,8 @@ func (l *Helm) note(t actions.Target, result Result, err error) {
 
 	l.Lines = append(l.Lines, actions.Headed(t, result.Lost)...)
 	l.claims = append(l.claims, result.Claims...)
-	l.warnings.Add(t, result.Warnings)
+	l.notes = append(l.notes, result.Notes.About(t.Object())...)
+	l.mustName = l.mustName || result.DeletesEmptyClaims
 }
 
 // HoldsData reports whether a change of such a manifest can destroy data, so that it matters if the object is unreadable.

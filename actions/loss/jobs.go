@@ -18,6 +18,7 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/figure"
+	"fathom/internal/impact"
 )
 
 // These rules find what is deleted after a change of a Job.
@@ -72,7 +73,7 @@ func (s *Survey) checkActivePods(ctx context.Context, c Change) (Result, error) 
 	}
 
 	line := figure.Plural(surplus, "active pod") + " of the Job will be deleted before completion."
-	return Result{Warnings: []string{line}, ending: s.endSurplus(ctx, c, allowed(c.After))}, nil
+	return Result{Notes: impact.Warning.Each(line), ending: s.endSurplus(ctx, c, allowed(c.After))}, nil
 }
 
 // outcomeOf returns Complete or Failed, or "" for a Job that has not finished.

@@ -17,9 +17,9 @@ func (s *Survey) checkManagers(_ context.Context, c Change) (Result, error) {
 	}
 	if c.Before != nil {
 		if excludedFromFlux(c.After) { // Flux goes by the object in the cluster
-			return warning(WhoReverts(c.After)...), nil
+			return whoReverts(c.After), nil
 		}
-		return warning(WhoReverts(c.Before)...), nil
+		return whoReverts(c.Before), nil
 	}
 
 	// Labels that a controller's object has inherited do not make it part of an application.
@@ -72,23 +72,24 @@ func findReconciler(o *unstructured.Unstructured) (reconciler, bool) {
 	return reconciler{}, false
 }
 
-// WhoReverts says who will revert or overwrite a change to an object, because it is made from a source elsewhere.
-func WhoReverts(o *unstructured.Unstructured) []string {
+// whoReverts says who will revert or overwrite a change to an object, because it is made from a source elsewhere.
+func whoReverts(o *unstructured.Unstructured) Result {
 	if owner := metav1.GetControllerOf(o); owner != nil {
-		return []string{fmt.Sprintf("Controlled by %s %s, which may revert this: change the owner instead.", owner.Kind, owner.Name)}
+		return warning(fmt.Sprintf("Controlled by %s %s, which may revert this: change the owner instead.", owner.Kind, owner.Name))
 	}
 	if by, ok := findReconciler(o); ok {
-		return []string{fmt.Sprintf("Managed by %s, which %s revert this: change the %s instead.", by.name, by.reverts, by.source)}
+		return warning(fmt.Sprintf("Managed by %s, which %s revert this: change the %s instead.", by.name, by.reverts, by.source))
 	}
 
+	// Helm does nothing until somebody runs it.
 	switch release := o.GetAnnotations()["meta.helm.sh/release-name"]; {
 	case release != "" && slices.ContainsFunc(o.GetManagedFields(), appliedByHelm):
-		return []string{"Managed by Helm release " + release +
-			": if you change a field that the chart sets, the next upgrade will fail unless run with --force-conflicts."}
+		return info("Managed by Helm release " + release +
+			": if you change a field that the chart sets, the next upgrade will fail unless run with --force-conflicts.")
 	case o.GetLabels()["app.kubernetes.io/managed-by"] == "Helm":
-		return []string{"Managed by Helm release " + cmp.Or(release, "(unknown)") + ": the next upgrade may overwrite this."}
+		return info("Managed by Helm release " + cmp.Or(release, "(unknown)") + ": the next upgrade may overwrite this.")
 	default:
-		return nil
+		return Result{}
 	}
 }
 

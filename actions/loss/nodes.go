@@ -14,6 +14,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster/typed"
+	"fathom/internal/impact"
 	"fathom/internal/ownership"
 )
 
@@ -61,18 +62,18 @@ func (s *Survey) checkDaemonPods(ctx context.Context, c Change) (Result, error) 
 	templates, errs := make([]corev1.PodSpec, len(candidates.pods)), make([]error, len(candidates.pods))
 	actions.AtOnce(candidates.pods, func(i int, pod *corev1.Pod) { templates[i], errs[i] = s.daemonTemplateOf(ctx, pod) })
 
-	result := Result{ending: ending{abrupt: true}}
+	result := Result{ending: ending{fate: impact.Withdrawn}}
 	for i, pod := range candidates.pods {
 		if !keepsDaemonPod(templates[i], node) {
 			result.ending.pods = append(result.ending.pods, pod)
 		} else if !harmless(errs[i]) {
-			result.Warnings = unchecked("the node affinity of the DaemonSets on the node", errs[i]).Warnings
+			result.add(unchecked("the node affinity of the DaemonSets on the node", errs[i]))
 		}
 	}
 
 	if pods := result.ending.pods; len(pods) > 0 {
 		line := "Pods whose DaemonSet no longer selects the node will be deleted at once: " + namePods("", pods) + "."
-		result.Warnings = slices.Insert(result.Warnings, 0, line)
+		result.add(warning(line))
 	}
 
 	return result, nil
@@ -154,7 +155,7 @@ func (s *Survey) checkNodeSelection(ctx context.Context, c Change) (Result, erro
 
 	nodes, err := actions.ListAll[*corev1.Node](ctx, "the nodes", typed.CoreV1(s.Cluster.Kube().REST()).Nodes().List)
 	if err != nil || ended.unread != nil { // any pod may be among them
-		return Result{Warnings: []string{line + "."}, ending: ended}, nil
+		return Result{Notes: impact.Warning.Each(line + "."), ending: ended}, nil
 	}
 
 	excluded := sets.New[string]()
@@ -165,12 +166,12 @@ func (s *Survey) checkNodeSelection(ctx context.Context, c Change) (Result, erro
 	}
 
 	ended.pods = filter(ended.pods, func(pod *corev1.Pod) bool { return excluded.Has(pod.Spec.NodeName) })
-	ended.abrupt = true
+	ended.fate = impact.Withdrawn
 	if len(ended.pods) == 0 {
 		return Result{}, nil
 	}
 
-	return Result{Warnings: []string{line + ": " + namePods(c.Target.Namespace, ended.pods) + "."}, ending: ended}, nil
+	return Result{Notes: impact.Warning.Each(line + ": " + namePods(c.Target.Namespace, ended.pods) + "."), ending: ended}, nil
 }
 
 // mayExcludeNodes is false if a new template can only add nodes, so that they need not be read.

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"fathom/actions"
+	"fathom/internal/impact"
 	"fathom/internal/ownership"
 )
 
@@ -51,7 +52,7 @@ func endPod(pod *corev1.Pod, line string) Result {
 		result = lost(line + " It has no controller, and will not be re-created.")
 	}
 
-	result.ending = ending{pods: []*corev1.Pod{pod}, abrupt: true}
+	result.ending = ending{pods: []*corev1.Pod{pod}, fate: impact.Replaced}
 	return result
 }
 

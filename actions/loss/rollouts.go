@@ -12,6 +12,7 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/figure"
+	"fathom/internal/impact"
 	"fathom/internal/ownership"
 	"fathom/internal/rolling"
 )
@@ -31,16 +32,16 @@ func (s *Survey) checkRollout(ctx context.Context, c Change) (Result, error) {
 
 	switch {
 	case newTemplate && is.Spec.Paused:
-		return warning("The rollout is paused: no pods will be updated until it is resumed."), nil
+		return info("The rollout is paused: no pods will be updated until it is resumed."), nil
 	case own == daemonSetKind && is.IsHeld() && mayExcludeNodes(was.Spec.Template.Spec, is.Spec.Template.Spec):
-		return warning("The update strategy is OnDelete: pods on nodes that are still selected will keep running until deleted."), nil
+		return info("The update strategy is OnDelete: pods on nodes that are still selected will keep running until deleted."), nil
 	case newTemplate && is.IsHeld():
-		return warning("The update strategy is OnDelete: " + figure.Plural(was.Desired(), "pod") + " will keep running until deleted."), nil
+		return info("The update strategy is OnDelete: " + figure.Plural(was.Desired(), "pod") + " will keep running until deleted."), nil
 	case newTemplate:
-		return s.describeRollout(ctx, c, is), nil
+		return s.describeRollout(ctx, c, was, is), nil
 	case is.Releases(was):
-		result := warning("Pending changes to the pod template will roll out now.")
-		result.add(s.describeRollout(ctx, c, is))
+		result := info("Pending changes to the pod template will roll out now.")
+		result.add(s.describeRollout(ctx, c, was, is))
 		return result, nil
 	default:
 		return Result{}, nil
@@ -56,7 +57,7 @@ func (s *Survey) checkRollback(ctx context.Context, c Change) (Result, error) {
 	line := fmt.Sprintf("The annotation %s rolls the Deployment back: up to %s will be replaced.",
 		appsv1.DeprecatedRollbackTo, figure.Plural(numberAt(c.Before, 0, "status", "replicas"), "pod"))
 
-	return Result{Warnings: []string{line}, ending: s.endSurplus(ctx, c, 0)}, nil
+	return Result{Notes: impact.Warning.Each(line), ending: s.endSurplus(ctx, c, 0)}, nil
 }
 
 // checkControlledSet is for a ReplicaSet whose Deployment finds it by its template, and decides its replicas.
@@ -70,22 +71,28 @@ func (s *Survey) checkControlledSet(ctx context.Context, c Change) (Result, erro
 	switch {
 	case c.changes(field{"spec", "template"}):
 		line := fmt.Sprintf("Deployment %s will take the ReplicaSet for an old revision: %s will be replaced.", owner.Name, figure.Plural(have, "pod"))
-		return Result{Warnings: []string{line}, ending: s.endSurplus(ctx, c, 0)}, nil
+		return Result{Notes: impact.Warning.Each(line), ending: s.endSurplus(ctx, c, 0)}, nil
 	case want > have:
 		line := fmt.Sprintf("Deployment %s will scale the ReplicaSet back: %s will be deleted, not always the new ones.", owner.Name, figure.Plural(want-have, "pod"))
-		return Result{Warnings: []string{line}, ending: s.endSurplus(ctx, c, max(2*have-want, 0))}, nil
+		return Result{Notes: impact.Warning.Each(line), ending: s.endSurplus(ctx, c, max(2*have-want, 0))}, nil
 	default:
 		return Result{}, nil
 	}
 }
 
-func (s *Survey) describeRollout(ctx context.Context, c Change, is *rolling.Workload) Result {
+func (s *Survey) describeRollout(ctx context.Context, c Change, was, is *rolling.Workload) Result {
 	own := kindOf(c.Target)
+
+	paced := ending{fate: impact.Rolled, pace: is, isNewlyAbrupt: is.StopsAllAtOnce() && !was.StopsAllAtOnce() && is.Desired() > 1}
+	if is.Recreates() {
+		paced.fate = impact.Recreated
+	}
 
 	pods, err := s.activePods(ctx, c)
 	if err != nil {
 		updated := max(is.Desired()-is.Strategy().RollingUpdate.Partition, 0)
-		return Result{Warnings: []string{describePace(is, own, updated)}, ending: ending{unread: err}}
+		paced.unread = err
+		return Result{Notes: impact.Notes{describePace(is, own, updated)}, ending: paced}
 	}
 
 	revisions, err := s.findRevisions(ctx, c, is.Spec.Template)
@@ -97,19 +104,20 @@ func (s *Survey) describeRollout(ctx context.Context, c Change, is *rolling.Work
 	})
 	current := len(filter(pods, isCurrent))
 
-	result := Result{ending: ending{pods: outdated, abrupt: stopsAllAtOnce(is)}}
+	paced.pods = outdated
+	result := Result{ending: paced}
 
 	switch {
 	case len(outdated) == 0:
-		result.add(warning("No pods will be replaced."))
+		result = info("No pods will be replaced.")
 	case current >= is.Desired():
-		result.add(warning(figure.Plural(len(outdated), "outdated pod") + " will be deleted."))
+		result.add(routine(figure.Plural(len(outdated), "outdated pod") + " will be deleted."))
 	default:
-		result.add(warning(describePace(is, own, len(outdated))))
+		result.Notes = impact.Notes{describePace(is, own, len(outdated))}
 	}
 
 	if current > 0 {
-		result.add(warning(figure.Plural(current, "pod") + " with this template will keep running."))
+		result.add(routine(figure.Plural(current, "pod") + " with this template will keep running."))
 	}
 	if err != nil && is.HasOutdatedPods() { // otherwise all pods have the template that is being replaced
 		result.add(unchecked("which pods already have this template", err))
@@ -118,14 +126,8 @@ func (s *Survey) describeRollout(ctx context.Context, c Change, is *rolling.Work
 	return result
 }
 
-// stopsAllAtOnce reports whether a rolling update may stop every pod before a new one is ready. Recreate has a sentence of its own.
-func stopsAllAtOnce(w *rolling.Workload) bool {
-	_, unavailable := w.Limits()
-	return w.Desired() > 0 && !w.Recreates() && unavailable >= w.Desired()
-}
-
 // describePace says how a number of pods is replaced.
-func describePace(r *rolling.Workload, k kind, pods int) string {
+func describePace(r *rolling.Workload, k kind, pods int) impact.Note {
 	replaced := figure.Plural(pods, "pod") + " will be replaced"
 	limits := r.Strategy().RollingUpdate
 
@@ -136,19 +138,19 @@ func describePace(r *rolling.Workload, k kind, pods int) string {
 
 	switch {
 	case r.Recreates():
-		return replaced + ". All old pods stop before new ones start (strategy Recreate): expect downtime."
+		return impact.Routine.Says(replaced + ". All old pods stop before new ones start (strategy Recreate).")
 	case k == deploymentKind && limits.MaxSurge != nil && limits.MaxUnavailable != nil:
-		return fmt.Sprintf("%s in a rolling update: maxUnavailable %s, maxSurge %s.", replaced, limits.MaxUnavailable, limits.MaxSurge)
+		return impact.Routine.Says(fmt.Sprintf("%s in a rolling update: maxUnavailable %s, maxSurge %s.", replaced, limits.MaxUnavailable, limits.MaxSurge))
 	case k == statefulSetKind && limits.Partition > 0:
-		return fmt.Sprintf("%s %s: only those with an ordinal of %d or more (rollingUpdate.partition).", replaced, pace, r.FirstUpdated())
+		return impact.Info.Says(fmt.Sprintf("%s %s: only those with an ordinal of %d or more (rollingUpdate.partition).", replaced, pace, r.FirstUpdated()))
 	case r.Spec.PodManagementPolicy == "OrderedReady" && r.Status.ReadyReplicas < r.Status.Replicas:
-		return fmt.Sprintf("%s %s, but only after all are ready (currently %d/%d ready). Delete any pod that never becomes ready.",
-			replaced, pace, r.Status.ReadyReplicas, r.Status.Replicas)
+		return impact.Warning.Says(fmt.Sprintf("%s %s, but only after all are ready (currently %d/%d ready). Delete any pod that never becomes ready.",
+			replaced, pace, r.Status.ReadyReplicas, r.Status.Replicas))
 	case k == statefulSetKind:
-		return fmt.Sprintf("%s %s, from the highest ordinal down.", replaced, pace)
+		return impact.Routine.Says(fmt.Sprintf("%s %s, from the highest ordinal down.", replaced, pace))
 	case k == daemonSetKind && limits.MaxUnavailable != nil:
-		return fmt.Sprintf("%s node by node (maxUnavailable %s).", replaced, limits.MaxUnavailable)
+		return impact.Routine.Says(fmt.Sprintf("%s node by node (maxUnavailable %s).", replaced, limits.MaxUnavailable))
 	default:
-		return replaced + "."
+		return impact.Routine.Says(replaced + ".")
 	}
 }

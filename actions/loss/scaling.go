@@ -16,6 +16,7 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/figure"
+	"fathom/internal/impact"
 	"fathom/internal/ownership"
 )
 
@@ -68,11 +69,8 @@ func (s *Survey) describeRemovedClaims(ctx context.Context, namespace string, se
 		n, ofSet := ordinalOf(claim, set)
 		return !ofSet || !removed(n)
 	})
-	if len(deleted) == 0 {
-		return nil
-	}
 
-	return append(s.fates(ctx, deleted), why)
+	return withReason(s.fates(ctx, deleted), why)
 }
 
 // checkAdoption finds orphaned pods that a new StatefulSet adopts and then removes.
@@ -123,7 +121,7 @@ func (s *Survey) checkRetention(ctx context.Context, c Change) (Result, error) {
 	var result Result
 
 	if c.becomes("Delete", "spec", retentionField, "whenDeleted") {
-		result.Warnings = append(result.Warnings, "From now on, deleting the StatefulSet also deletes its PVCs (whenDeleted: Delete).")
+		result.add(warning("From now on, deleting the StatefulSet also deletes its PVCs (whenDeleted: Delete)."))
 	}
 
 	have := numberAt(c.Before, 1, "spec", "replicas")
@@ -132,7 +130,7 @@ func (s *Survey) checkRetention(ctx context.Context, c Change) (Result, error) {
 
 	switch {
 	case c.becomes("Delete", "spec", retentionField, "whenScaled"):
-		result.Warnings = append(result.Warnings, "From now on, scaling down deletes the removed pods' PVCs (whenScaled: Delete).")
+		result.add(warning("From now on, scaling down deletes the removed pods' PVCs (whenScaled: Delete)."))
 	case scalesUp && stringAt(c.After, "spec", retentionField, "whenScaled") == "Delete": // new pods take over retained PVCs
 		exposed = have
 	default:
@@ -141,7 +139,7 @@ func (s *Survey) checkRetention(ctx context.Context, c Change) (Result, error) {
 
 	autoscalers, err := s.autoscalersOf(ctx, c.Target)
 	if err != nil && !scalesUp { // checkReplicas says it, too
-		result.Warnings = append(result.Warnings, unreadAutoscalers)
+		result.add(unchecked(unreadAutoscalers, err))
 	}
 
 	for _, hpa := range autoscalers {
@@ -156,9 +154,9 @@ func (s *Survey) checkRetention(ctx context.Context, c Change) (Result, error) {
 	return result, nil
 }
 
-const unreadAutoscalers = "Could not check for a HorizontalPodAutoscaler."
+const unreadAutoscalers = "for a HorizontalPodAutoscaler"
 
-// checkReplicas says how many pods another replica count deletes, and which autoscaler overrides it.
+// checkReplicas finds the pods that another replica count deletes, and which autoscaler overrides it.
 func (s *Survey) checkReplicas(ctx context.Context, c Change) (Result, error) {
 	have := numberAt(c.Before, 1, "spec", "replicas")
 	want := numberAt(c.After, 1, "spec", "replicas")
@@ -166,27 +164,27 @@ func (s *Survey) checkReplicas(ctx context.Context, c Change) (Result, error) {
 	// The replicas of a custom resource may be anything, such as copies of a Kafka topic.
 	countsPods := c.Target.Group == "apps" || groupResource(c.Target) == "replicationcontrollers" || c.Scales
 
-	var lines []string
+	var result Result
 	switch {
 	case want == have:
-		return Result{}, nil
-	case countsPods && want == 0:
-		lines = append(lines, fmt.Sprintf("All its pods (%d) will be deleted. The workload will be unavailable until it is scaled up again.", have))
-	case countsPods && want < have:
-		lines = append(lines, figure.Plural(have-want, "pod")+" will be deleted"+nameRemovedPods(c, have, want)+".")
+		return result, nil
+	case !countsPods:
+	case want > have:
+		result.ending.fate = impact.Added
+	case !isStatefulSet(c.Target):
+		result.ending = s.scaleDown(ctx, c, want)
+	}
+
+	if countsPods && want < have {
+		result.add(routine(figure.Plural(have-want, "pod") + " will be deleted."))
 	}
 
 	autoscalers, err := s.autoscalersOf(ctx, c.Target)
 	if err != nil {
-		lines = append(lines, unreadAutoscalers)
+		result.add(unchecked(unreadAutoscalers, err))
 	}
 	for _, hpa := range autoscalers {
-		lines = append(lines, describeOverride(hpa, want))
-	}
-
-	result := warning(lines...)
-	if countsPods && want < have && !isStatefulSet(c.Target) {
-		result.ending = s.endSurplus(ctx, c, want)
+		result.add(warning(describeOverride(hpa, want)))
 	}
 
 	return result, nil
@@ -203,25 +201,13 @@ func (s *Survey) checkOrdinals(ctx context.Context, c Change) (Result, error) {
 	pods, err := s.activePods(ctx, c)
 	pods = filter(pods, func(pod *corev1.Pod) bool { return ownership.Ordinal(pod) < start || ownership.Ordinal(pod) >= end })
 
-	// checkReplicas has the sentence for no replicas.
-	result := Result{ending: ending{pods: pods, unread: err, abrupt: end > start}}
+	result := Result{ending: ending{pods: pods, unread: err, fate: impact.Removed}}
+	if err != nil {
+		result.ending.spared = max(min(to, end)-max(from, start), 0)
+	}
 	if start != from && len(pods) > 0 {
 		result.add(warning("Pods outside the new ordinals will be deleted: " + figure.Some(podNames(pods), maxNamed) + "."))
 	}
 
 	return result, nil
-}
-
-// nameRemovedPods is empty unless the workload is a StatefulSet. Other controllers choose the pods only when they scale.
-func nameRemovedPods(c Change, have, want int) string {
-	if !isStatefulSet(c.Target) {
-		return ""
-	}
-
-	var names []string
-	for n := want; n < have; n++ {
-		names = append(names, fmt.Sprintf("%s-%d", c.Target.Name, numberAt(c.Before, 0, "spec", "ordinals", "start")+n))
-	}
-
-	return ": " + figure.Some(names, maxNamed)
 }

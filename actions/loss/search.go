@@ -20,6 +20,7 @@ import (
 	"fathom/actions"
 	"fathom/cluster"
 	"fathom/internal/figure"
+	"fathom/internal/impact"
 )
 
 const (
@@ -245,5 +246,6 @@ func (u unreadKinds) describe() Result {
 		causes.Insert(briefCause(err))
 	}
 
-	return warning("Could not search for dependents: " + figure.Some(names, 3) + " (" + figure.Some(sets.List(causes), 2) + ").")
+	line := "Could not search for dependents: " + figure.Some(names, 3) + " (" + figure.Some(sets.List(causes), 2) + ")."
+	return Result{Notes: impact.Notes{actions.Unchecked(line, slices.Collect(maps.Values(u))...)}}
 }

@@ -13,7 +13,6 @@ import (
 	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -25,6 +24,7 @@ import (
 	"fathom/actions"
 	"fathom/cluster"
 	"fathom/cluster/typed"
+	"fathom/internal/impact"
 	"fathom/internal/memo"
 	"fathom/internal/ownership"
 )
@@ -34,6 +34,7 @@ import (
 type Survey struct {
 	*shared
 	deleted []actions.Target // the PVCs that the change being checked deletes
+	unbound []string         // those of them that have no volume
 }
 
 // shared is what all checks of a survey have in common.
@@ -45,7 +46,6 @@ type shared struct {
 
 	claims      memo.Map[string, []*corev1.PersistentVolumeClaim]          // by namespace
 	autoscalers memo.Map[string, []*autoscalingv2.HorizontalPodAutoscaler] // by namespace
-	budgets     memo.Map[string, []*policyv1.PodDisruptionBudget]          // by namespace
 	pods        memo.Map[selection, []*corev1.Pod]
 	replicaSets memo.Map[selection, []*appsv1.ReplicaSet]
 	revisions   memo.Map[selection, []*appsv1.ControllerRevision]
@@ -55,18 +55,20 @@ type shared struct {
 	daemonSets  memo.Map[types.NamespacedName, *appsv1.DaemonSet]
 	metadata    memo.Map[listing, []dependent]
 	owners      memo.Map[ownerKey, *unstructured.Unstructured]
-	ready       memo.Map[ownership.Ref, int]
 
 	// [Survey.Expect] sets these before the first check.
-	mu         sync.Mutex
-	expected   []Change
-	doomed     sets.Set[types.UID]
-	doomedPods []*corev1.Pod
+	mu       sync.Mutex
+	expected []Change
+	doomed   sets.Set[types.UID]
+
+	tolls map[ownership.Ref]*toll // under mu, until the last check has ended
 }
 
 // NewSurvey returns a survey that has read nothing yet.
 func NewSurvey(c *cluster.Cluster) *Survey {
-	return &Survey{shared: &shared{Cluster: c, slots: make(chan struct{}, parallelLists), doomed: sets.New[types.UID]()}}
+	return &Survey{shared: &shared{
+		Cluster: c, slots: make(chan struct{}, parallelLists), doomed: sets.New[types.UID](), tolls: map[ownership.Ref]*toll{},
+	}}
 }
 
 // Expect notes one of several changes that are made together, before any of them is checked. Each may be harmless
@@ -78,9 +80,6 @@ func (s *Survey) Expect(_ int, c Change) {
 	switch resource := groupResource(c.Target); {
 	case c.operation() == deletion:
 		s.doomed.Insert(c.Before.GetUID())
-		if pod, ok := podOf(c); ok {
-			s.doomedPods = append(s.doomedPods, pod)
-		}
 	case resource == statefulSets, resource == "horizontalpodautoscalers.autoscaling":
 		s.expected = append(s.expected, c)
 	}
@@ -122,7 +121,7 @@ func harmless(err error) bool {
 // unchecked names a check that could not be made. It is for losses so unlikely that a user without the permission
 // should not have to type the name for every routine change.
 func unchecked(what string, err error) Result {
-	return warning("Could not check " + what + " (" + briefCause(err) + ").")
+	return Result{Notes: impact.Notes{actions.Unchecked("Could not check "+what+" ("+briefCause(err)+").", err)}}
 }
 
 // uncheckedUnlessAbsent is [unchecked] for a read of something that does no harm if it does not exist.

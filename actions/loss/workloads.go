@@ -3,7 +3,6 @@ package loss
 import (
 	"context"
 	"errors"
-	"maps"
 	"slices"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -11,11 +10,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/actions"
-	"fathom/internal/figure"
+	"fathom/internal/impact"
 	"fathom/internal/ownership"
 )
 
@@ -78,59 +75,14 @@ func (s *Survey) endSurplus(ctx context.Context, c Change, keep int) ending {
 	return ending{pods: pods, spared: keep, unread: err}
 }
 
-// isReadyReplica is false for a pod that runs to completion, such as a Job's: nobody waits for it to serve.
-func isReadyReplica(pod *corev1.Pod) bool {
-	completes := pod.Spec.RestartPolicy == corev1.RestartPolicyNever || pod.Spec.RestartPolicy == corev1.RestartPolicyOnFailure
-	return !completes && ownership.IsServing(pod) && metav1.GetControllerOfNoCopy(pod) != nil
-}
+// scaleDown is endSurplus for a workload that wants no more than these pods.
+func (s *Survey) scaleDown(ctx context.Context, c Change, keep int) ending {
+	ended := s.endSurplus(ctx, c, keep)
+	ended.fate = impact.Removed
 
-// describeOutages names the workloads whose ready replicas are all among some pods, or among the other marked ones.
-func (s *Survey) describeOutages(ctx context.Context, from string, pods []*corev1.Pod) Result {
-	ending := map[ownership.Ref]sets.Set[types.UID]{}
-	for _, pod := range filter(pods, isReadyReplica) {
-		ending[ownership.WorkloadOf(pod)] = sets.New[types.UID]()
-	}
-	for _, pod := range filter(slices.Concat(pods, s.doomedPods), isReadyReplica) {
-		if replicas, affected := ending[ownership.WorkloadOf(pod)]; affected {
-			replicas.Insert(pod.UID)
-		}
-	}
+	// In a rollout, a Deployment scales each of its ReplicaSets.
+	isRolling := numberAt(c.Before, 0, "status", "updatedReplicas") < numberAt(c.Before, 0, "status", "replicas")
+	ended.mayEndReady = kindOf(c.Target).isCustom() || kindOf(c.Target) == deploymentKind && isRolling
 
-	workloads := slices.Collect(maps.Keys(ending))
-	ready := make([]int, len(workloads))
-	errs := make([]error, len(workloads))
-
-	actions.AtOnce(workloads, func(i int, workload ownership.Ref) {
-		ready[i], errs[i] = s.ready.Get(workload, func() (int, error) { return s.countReady(ctx, workload) })
-	})
-
-	var result Result
-	var names []string
-
-	for i, workload := range workloads {
-		if errs[i] != nil {
-			result = unchecked("for other ready replicas", errs[i])
-		} else if ready[i] <= len(ending[workload]) {
-			names = append(names, workload.Kind+" "+nameFrom(from, workload.Namespace, workload.Name))
-		}
-	}
-
-	if len(names) > 0 {
-		slices.Sort(names)
-		result.add(warning(figure.Some(names, maxNamed) + " will have no ready replica: expect downtime."))
-	}
-
-	return result
-}
-
-// countReady prefers a workload's status, because its namespace may have thousands of pods.
-func (s *Survey) countReady(ctx context.Context, workload ownership.Ref) (int, error) {
-	if k := builtIn(workload.Group, workload.Kind); k.runsPods() {
-		if o, err := actions.GetObject(ctx, s.Cluster, k.target(workload.Namespace, workload.Name), ""); err == nil {
-			return numberAt(o, numberAt(o, 0, "status", "numberReady"), "status", "readyReplicas"), nil
-		}
-	}
-
-	pods, err := s.podsIn(ctx, selection{namespace: workload.Namespace})
-	return len(filter(pods, func(pod *corev1.Pod) bool { return isReadyReplica(pod) && ownership.WorkloadOf(pod) == workload })), err
+	return ended
 }

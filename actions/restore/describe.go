@@ -8,13 +8,14 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/figure"
+	"fathom/internal/impact"
 )
 
 // maxNamed is how many names a note lists.
 const maxNamed = 3
 
-// summarize returns the lines above the list, or a refusal if the plan changes nothing.
-func (p *plan) summarize(from string, warnings []string) ([]string, error) {
+// summarize returns the notes above the list, or a refusal if the plan changes nothing.
+func (p *plan) summarize(from string, warnings []string) (impact.Notes, error) {
 	warnings = slices.Clone(warnings)
 	counts := map[string]int{}
 
@@ -44,13 +45,13 @@ func (p *plan) summarize(from string, warnings []string) ([]string, error) {
 		return nil, actions.Refuse("%s", strings.Join(slices.Insert(warnings, 0, lead), " "))
 	}
 
-	lines := slices.Insert(warnings, 0, fmt.Sprintf("From %s: %s.", from, strings.Join(parts, ", ")))
+	notes := append(impact.Warning.Each(warnings...), impact.Plan.Says(fmt.Sprintf("From %s: %s.", from, strings.Join(parts, ", "))))
 	if untried := p.count(func(it *item) bool { return it.untried && it.fate == created }); untried > 0 {
-		lines = append(lines, fmt.Sprintf("Dry run skipped for %s: a namespace or another dependency must be created first.",
-			figure.Plural(untried, "object")))
+		notes = append(notes, impact.Unchecked.Says(fmt.Sprintf("Dry run skipped for %s: a namespace or another dependency must be created first.",
+			figure.Plural(untried, "object"))))
 	}
 
-	return lines, nil
+	return notes, nil
 }
 
 func (it *item) verb() string {

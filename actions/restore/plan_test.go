@@ -95,7 +95,7 @@ func (c planCase) run(t *testing.T) {
 }
 
 func formatPlan(preview actions.Preview, err error, items []actions.Item) string {
-	lines := preview.Lines
+	lines := testactions.Lines(preview)
 	if err != nil {
 		lines = []string{err.Error()}
 	}

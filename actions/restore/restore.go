@@ -15,6 +15,7 @@ import (
 	"fathom/actions/loss"
 	"fathom/cluster"
 	"fathom/internal/figure"
+	"fathom/internal/impact"
 )
 
 // Restore is one restore, from its confirmation to its report. It is safe for concurrent use.
@@ -74,7 +75,7 @@ func (r *Restore) listPermissions(actions.Target) []actions.Permission {
 	return all
 }
 
-func (r *Restore) preview(ctx context.Context, c *cluster.Cluster, _ actions.Target, _ string) ([]string, error) {
+func (r *Restore) preview(ctx context.Context, c *cluster.Cluster, _ actions.Target, _ string) (impact.Notes, error) {
 	r.mu.Lock()
 	choices := maps.Clone(r.choices)
 	r.latest = &plan{}

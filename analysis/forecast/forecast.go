@@ -4,6 +4,7 @@ package forecast
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync"
 
@@ -14,6 +15,7 @@ import (
 	"fathom/analysis/forecast/internal/projection"
 	"fathom/analysis/refs"
 	"fathom/internal/coverage"
+	"fathom/internal/impact"
 	"fathom/internal/manifests"
 	"fathom/internal/run"
 	"fathom/watchers"
@@ -32,6 +34,8 @@ type Options struct {
 	ReadsSecrets bool
 	// Hooks are not applied, but may create what the changes need.
 	Hooks []manifests.Manifest
+	// OnlyDisplaced is for a drain, which only matters for what becomes of the pods.
+	OnlyDisplaced bool
 	// Early gets a first result without scheduling and dry runs, unless that is the whole. It may be nil.
 	Early func(*Result)
 }
@@ -54,27 +58,43 @@ func Run(ctx context.Context, hub *watchers.Hub, changes []Change, options Optio
 	f := &forecaster{Options: options, changes: effective(changes), group: hub.Group()}
 	defer f.group.Stop()
 
-	if len(f.changes) == 0 {
-		return &Result{}, nil
-	}
-
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(f.group.Context(), cancel)()
 
 	ctx, ledger := coverage.Track(ctx)
-	f.start(ctx, hub)
+	result := &Result{outlooks: map[impact.Object]outlook{}}
+	moved := sync.OnceValue(func() displaced { return followDisplaced(ctx, hub, changes) })
+	f.group.Go("following evicted pods", func(context.Context) { moved() })
 
-	if options.Early != nil {
-		result := f.forecast(ctx, ledger, projection.Options{})
-		if !result.createsPods || ctx.Err() != nil {
-			return result, context.Cause(ctx)
-		}
-		options.Early(result)
+	if len(f.changes) > 0 && !options.OnlyDisplaced {
+		result = f.diagnose(ctx, hub)
 	}
 
-	result := f.forecast(ctx, ledger, projection.Options{Schedules: true, TryPod: options.TryPod})
+	maps.Copy(result.outlooks, moved().outlooks)
+	result.notes, result.Unchecked = append(result.notes, moved().notes...), append(moved().unchecked, result.Unchecked...)
+	for _, c := range f.changes {
+		result.notes = append(result.notes, judgeGrowth(ctx, hub, c)...)
+	}
+
+	result.AddGaps(ledger.Gaps())
 	return result, context.Cause(ctx)
+}
+
+func (f *forecaster) diagnose(ctx context.Context, hub *watchers.Hub) *Result {
+	f.start(ctx, hub)
+
+	if f.Early != nil {
+		result := f.forecast(ctx, projection.Options{})
+		if !result.createsPods || ctx.Err() != nil {
+			return result
+		}
+
+		result.isEarly = true
+		f.Early(result)
+	}
+
+	return f.forecast(ctx, projection.Options{Schedules: true, TryPod: f.TryPod})
 }
 
 // effective gives both versions their defaults, and leaves out what then stays the same.
@@ -138,7 +158,7 @@ func (f *forecaster) check(ctx context.Context, state projection.State) []diagno
 	return slices.Concat(found[:]...)
 }
 
-func (f *forecaster) forecast(ctx context.Context, ledger *coverage.Ledger, depth projection.Options) *Result {
+func (f *forecaster) forecast(ctx context.Context, depth projection.Options) *Result {
 	after := projection.NewState(f.group, f.base, f.before.Now())
 	defer after.Close()
 
@@ -151,16 +171,15 @@ func (f *forecaster) forecast(ctx context.Context, ledger *coverage.Ledger, dept
 	result := &Result{Changed: len(f.changes), Findings: c.newFindings(), Resolved: c.resolvedFindings()}
 	result.Findings = append(result.Findings, f.findUsers(ctx, after, outcome.Rollouts, result)...)
 
-	for _, rollout := range outcome.Rollouts {
-		result.createsPods = result.createsPods || rollout.Creates
+	result.outlooks = map[impact.Object]outlook{}
+	for name, rollout := range outcome.Rollouts {
+		result.createsPods, result.outlooks[impact.Object(name)] = result.createsPods || rollout.Creates, outlookOf(rollout)
 	}
 
-	// A confirmation has room for the first: what the projection lacks says more than what no forecast knows.
 	ofProjection := sets.List(outcome.Unchecked)
 	slices.Reverse(ofProjection) // scheduling before admission
 
-	result.Unchecked = slices.Concat(ofProjection, sets.List(sets.New(f.beyondRules()...)), f.scope().unchecked)
-	result.AddGaps(ledger.Gaps())
+	result.Unchecked, result.Limits = append(ofProjection, f.scope().unchecked...), sets.List(sets.New(f.beyondRules()...))
 	result.Sort()
 
 	return result

@@ -75,7 +75,7 @@ func play(t *testing.T, sections map[string]string) string {
 		fmt.Fprintf(&out, "resolved: %s: %s\n", diagnosis.Describe(f.Object), f.Why)
 	}
 	if sections["deny"] != "" {
-		fmt.Fprintln(&out, "not checked: "+strings.Join(result.Unchecked, "\nnot checked: "))
+		fmt.Fprintln(&out, "not checked: "+strings.Join(append(result.Unchecked, result.Limits...), "\nnot checked: "))
 	}
 
 	return out.String() + "\n"

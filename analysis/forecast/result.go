@@ -11,6 +11,7 @@ import (
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/internal/finding"
+	"fathom/internal/impact"
 	"fathom/internal/manifests"
 	"fathom/watchers/kinds"
 )
@@ -26,11 +27,12 @@ const (
 	Reset     Category = "reset"     // a manifest drops spec.replicas, which falls to its default
 	Unread    Category = "unread"    // the object that a manifest would change cannot be read
 	Reference Category = "reference" // a deleted object is still named, where the diagnosis sees no fault in that
+	Downtime  Category = "downtime"  // a workload is left without a ready pod
 	Stale     Category = "stale"     // running pods keep an old value
 	Audit     Category = "audit"     // a check of the audit newly fails
 )
 
-var categories = []Category{Rejected, Loss, Fault, Reset, Unread, Reference, Stale, Audit}
+var categories = []Category{Rejected, Loss, Fault, Reset, Unread, Reference, Downtime, Stale, Audit}
 
 // When says from when on a finding holds. Its values are part of the JSON output.
 type When string
@@ -107,11 +109,15 @@ type Result struct {
 	Changed   int // objects
 	Findings  []Finding
 	Resolved  []Finding
-	Unchecked []string
+	Unchecked []string // what could not be checked this time
+	Limits    []string // what no forecast knows
 	// IsIncomplete means that a read has failed for another reason than permissions.
 	IsIncomplete bool
 
-	createsPods bool
+	createsPods, isEarly bool
+	outlooks             map[impact.Object]outlook
+	notes                impact.Notes
+	failed               []string // those of Unchecked that another attempt may check
 }
 
 // Sort puts the worst findings first.
@@ -126,7 +132,7 @@ func (r *Result) Sort() {
 
 // AddGaps names what could not be read.
 func (r *Result) AddGaps(gaps []coverage.Gap) {
-	byReason := map[string][]string{}
+	byReason, hasFailed := map[string][]string{}, map[string]bool{}
 
 	for _, gap := range gaps {
 		if gap.Level == coverage.NotCollected {
@@ -134,12 +140,15 @@ func (r *Result) AddGaps(gaps []coverage.Gap) {
 		}
 		if resource, _, _ := strings.Cut(gap.Resource, "."); gap.Level > coverage.NotServed {
 			byReason[gap.Why] = append(byReason[gap.Why], resource)
-			r.IsIncomplete = r.IsIncomplete || gap.Fails()
+			r.IsIncomplete, hasFailed[gap.Why] = r.IsIncomplete || gap.Fails(), gap.Level == coverage.Failed
 		}
 	}
 
 	for _, why := range sets.List(sets.KeySet(byReason)) {
-		r.Unchecked = append(r.Unchecked, "what depends on "+figure.Some(sets.List(sets.New(byReason[why]...)), 8)+" ("+why+")")
+		what := "what depends on " + figure.Some(sets.List(sets.New(byReason[why]...)), 8) + " (" + why + ")"
+		if r.Unchecked = append(r.Unchecked, what); hasFailed[why] {
+			r.failed = append(r.failed, what)
+		}
 	}
 }
 

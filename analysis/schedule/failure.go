@@ -205,7 +205,7 @@ func (f *Failure) Lines() []string {
 	add(f.Count(Lost), "pod", "not be re-created")
 	add(f.Count(Waits), "pod", "wait for the node's deletion")
 	add(f.Count(Moves), "pod", "be rescheduled")
-	lines = append(lines, DescribeUnknown(f.Fates)...)
+	lines = append(lines, describeUnknown(f.Fates)...)
 
 	if f.IsPartial {
 		if len(lines) == 1 {
@@ -220,8 +220,8 @@ func (f *Failure) Lines() []string {
 	return slices.Concat(lines, f.disruption.describeEvictions(), describeDoubts(f.autoscaler, f.unchecked))
 }
 
-// DescribeUnknown returns a sentence if some outcomes are unknown.
-func DescribeUnknown(fates []Fate) []string {
+// describeUnknown returns a sentence if some outcomes are unknown.
+func describeUnknown(fates []Fate) []string {
 	all := Failure{Fates: fates}
 	text := "The outcome is unknown for " + figure.Plural(all.Count(Unknown), "pod")
 

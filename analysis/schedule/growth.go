@@ -28,7 +28,6 @@ type Growth struct {
 	Why        string // no node takes the next pod
 	Unplaced   error  // why Fit is only a lower bound
 	Doubt      string // why even the pods that fit may not run
-	IsOrdered  bool   // no pod is created after one that stays Pending; set by the caller
 
 	Autoscaler string
 	Unjudged   []string
@@ -122,16 +121,14 @@ func (g Growth) Lines() (lines []string) {
 	case g.Unplaced != nil && g.Fit > 0:
 		lines = append(lines, fmt.Sprintf("Forecast: at least %d of %d fit; the simulation timed out.", g.Fit, g.Wanted))
 	case g.Unplaced != nil:
-		lines = append(lines, "No forecast of how many fit on the nodes: "+explainUnread(g.Unplaced)+".")
+		lines = append(lines, "No forecast of how many fit on the nodes: "+ExplainUnread(g.Unplaced)+".")
 	case g.Doubt != "" && g.Fit > 0:
 		lines = append(lines, fmt.Sprintf("Forecast: unknown (%s). The nodes have room for %d of %d.", g.Doubt, g.Fit, g.Wanted))
 	default:
 		lines = append(lines, fmt.Sprintf("Forecast: %d of %d fit.", g.Fit, g.Wanted))
 	}
 
-	if behind := g.Admitted - g.Fit - 1; g.Why != "" && g.IsOrdered && behind > 0 {
-		lines = append(lines, fmt.Sprintf("1 would stay Pending (%s), and %d would wait for it (OrderedReady).", g.Why, behind))
-	} else if g.Why != "" {
+	if g.Why != "" {
 		lines = append(lines, fmt.Sprintf("%d would stay Pending (%s).", g.Admitted-g.Fit, g.Why))
 	}
 	if g.RejectedBy != "" {
@@ -141,8 +138,8 @@ func (g Growth) Lines() (lines []string) {
 	return append(lines, describeDoubts(g.Autoscaler, g.Unjudged)...)
 }
 
-// explainUnread has only the first of several errors.
-func explainUnread(err error) string {
+// ExplainUnread has only the first of several errors.
+func ExplainUnread(err error) string {
 	switch status, ok := errors.AsType[*apierrors.StatusError](err); {
 	case ok && apierrors.IsForbidden(status) && status.ErrStatus.Details != nil:
 		return "forbidden: needs list on " + status.ErrStatus.Details.Kind

@@ -41,7 +41,7 @@ func ReadPlacer(ctx context.Context, r watchers.Reader, like []*corev1.Pod, name
 	if coverage.LevelOf(err) == coverage.NotCollected {
 		return nil, errors.New("not all nodes, pods and volumes were collected")
 	} else if err != nil {
-		return nil, errors.New(explainUnread(err))
+		return nil, errors.New(ExplainUnread(err))
 	}
 	objects.Pods = objects.Pods[len(like):]
 

@@ -63,10 +63,13 @@ func (r *replacement) reject(by string) {
 
 func (r *replacement) doubt(why string) { r.doubted = cmp.Or(r.doubted, why) }
 
-// Drain forecasts the eviction of some of a node's pods, which are among the objects that [Read] has returned.
+// Drain forecasts the eviction of pods from some nodes. They are among the objects that [Read] has returned.
 // Pods that need no replacement have no fate. unchecked names what could not be read. The error is that of ctx.
-func Drain(ctx context.Context, o Objects, node *corev1.Node, evicted []*corev1.Pod) (fates []Fate, unchecked []string, err error) {
-	s := simulation{Objects: o, leftNodes: map[string]bool{node.Name: true}, isDrain: true, isDead: readiness(node) == corev1.ConditionUnknown}
+func Drain(ctx context.Context, o Objects, nodes []*corev1.Node, evicted []*corev1.Pod) (fates []Fate, unchecked []string, err error) {
+	s := simulation{Objects: o, leftNodes: map[string]bool{}, isDrain: true}
+	for _, node := range nodes {
+		s.leftNodes[node.Name], s.isDead = true, s.isDead || readiness(node) == corev1.ConditionUnknown
+	}
 	s.Pods = slices.DeleteFunc(slices.Clone(o.Pods), func(pod *corev1.Pod) bool { return slices.Contains(evicted, pod) })
 
 	fates = s.run(ctx, slices.DeleteFunc(slices.Clone(evicted), func(pod *corev1.Pod) bool { return !needsReplacement(pod) }))

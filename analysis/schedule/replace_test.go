@@ -151,7 +151,7 @@ func (s *scene) forecast(t *testing.T, command string) (lines []string) {
 		objects, err := Read(t.Context(), s.list, name, named...)
 		must(t, err)
 
-		fates, lines, err = Drain(t.Context(), objects, s.node(name), named)
+		fates, lines, err = Drain(t.Context(), objects, []*corev1.Node{s.node(name)}, named)
 		must(t, err)
 	default:
 		failure, err := Fail(t.Context(), s.list, func(node *corev1.Node) bool { return strings.HasPrefix(node.Name, name) })

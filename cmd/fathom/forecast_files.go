@@ -13,6 +13,7 @@ import (
 	"fathom/analysis/forecast"
 	"fathom/internal/figure"
 	"fathom/internal/finding"
+	"fathom/internal/impact"
 	"fathom/internal/manifests"
 	"fathom/internal/mask"
 	"fathom/internal/run"
@@ -60,13 +61,19 @@ func forecastFiles(ctx context.Context, env *views.Env, files []manifests.Manife
 	result.Sort()
 
 	if hooks := len(options.Hooks); hooks > 0 {
-		result.Unchecked = append(result.Unchecked, "hooks and tests ("+figure.Plural(hooks, "object")+" skipped)")
+		result.Limits = append(result.Limits, "hooks and tests ("+figure.Plural(hooks, "object")+" skipped)")
 	}
 	if !deletes {
-		result.Unchecked = append(result.Unchecked, "pruning of objects that the files no longer have (see --delete)")
+		result.Limits = append(result.Limits, "pruning of objects that the files no longer have (see --delete)")
 	}
 
-	return newForecastReport(result, losses.notes, len(wanted), masker, env.Hub.Saved()), nil
+	whole := result.Complete(losses.impact).Report()
+	result.AddDowntime(whole.Workloads, changes)
+
+	report := newForecastReport(result, losses.notes(), len(wanted), masker, env.Hub.Saved())
+	report.addImpact(whole)
+
+	return report, nil
 }
 
 // maskedError replaces the text of an error.
@@ -114,13 +121,24 @@ func newProposer(env *views.Env, deletes bool) *forecast.Proposer {
 
 // lossReport is what the safety check says.
 type lossReport struct {
-	findings         []forecast.Finding
-	notes, unchecked []string
+	findings  []forecast.Finding
+	impact    impact.Impact // without the findings
+	unchecked []string
+}
+
+func (r *lossReport) notes() (lines []string) {
+	for _, note := range (impact.Impact{Notes: r.impact.Notes}).Report().Notes {
+		if note.Level >= impact.Info {
+			lines = append(lines, note.InFull())
+		}
+	}
+
+	return lines
 }
 
 func checkLosses(ctx context.Context, env *views.Env, changes []forecast.Change) (report lossReport) {
 	if !env.Hub.Offers().Has(watchers.APIServer) {
-		return lossReport{unchecked: []string{"data loss (no API server)"}}
+		return lossReport{unchecked: []string{"data loss and downtime (no API server)"}}
 	}
 
 	survey := loss.NewSurvey(env.Cluster)
@@ -137,6 +155,8 @@ func checkLosses(ctx context.Context, env *views.Env, changes []forecast.Change)
 	for i, c := range changes {
 		report.add(c, results[i], errs[i])
 	}
+
+	report.impact.Add(survey.Workloads(ctx))
 	return report
 }
 
@@ -154,7 +174,5 @@ func (r *lossReport) add(c forecast.Change, result loss.Result, err error) {
 		found.Blame = forecast.BlameFor(c, found.Why)
 		r.findings = append(r.findings, found)
 	}
-	if len(result.Warnings) > 0 {
-		r.notes = append(r.notes, forecast.Describe(c.Name())+": "+strings.Join(result.Warnings, " "))
-	}
+	r.impact.Notes = append(r.impact.Notes, result.Notes.About(impact.Object(c.Name()))...)
 }

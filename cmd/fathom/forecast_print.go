@@ -18,15 +18,17 @@ import (
 
 // forecastReport is the output of forecast. Its texts are masked. The names of its fields must not change.
 type forecastReport struct {
-	Format    int               `json:"format"`
-	AsOf      time.Time         `json:"asOf,omitzero"` // of a saved state
-	Objects   int               `json:"objects"`
-	Changed   int               `json:"changed"`
-	Findings  []reportedFinding `json:"findings"`
-	Resolved  []reportedFinding `json:"resolved"`
-	Notes     []string          `json:"notes"`
-	Unchecked []string          `json:"unchecked"`
-	Complete  bool              `json:"complete"`
+	Format    int                `json:"format"`
+	AsOf      time.Time          `json:"asOf,omitzero"` // of a saved state
+	Objects   int                `json:"objects"`
+	Changed   int                `json:"changed"`
+	Verdict   reportedVerdict    `json:"verdict"`
+	Workloads []reportedWorkload `json:"workloads"`
+	Findings  []reportedFinding  `json:"findings"`
+	Resolved  []reportedFinding  `json:"resolved"`
+	Notes     []string           `json:"notes"`
+	Unchecked []string           `json:"unchecked"`
+	Complete  bool               `json:"complete"`
 
 	result *forecast.Result
 	masker *mask.Exporter
@@ -71,7 +73,7 @@ func newForecastReport(result *forecast.Result, notes []string, objects int, mas
 	for _, found := range result.Resolved {
 		r.Resolved = append(r.Resolved, r.describe(found, "resolved"))
 	}
-	r.Notes, r.Unchecked = r.cleanAll(notes), r.cleanAll(result.Unchecked)
+	r.Notes, r.Unchecked = r.cleanAll(notes), r.cleanAll(slices.Concat(result.Unchecked, result.Limits))
 
 	return r
 }
@@ -124,12 +126,12 @@ func (f reportedFinding) level() string {
 }
 
 func (r *forecastReport) summary() string {
-	found := "no new fault found"
+	text := fmt.Sprintf("%d of %s would change", r.Changed, figure.Plural(r.Objects, "object"))
 	if len(r.Findings) > 0 {
-		found = figure.Plural(len(r.Findings), "finding")
+		text += ": " + figure.Plural(len(r.Findings), "finding") + "."
+	} else {
+		text += ". " + r.Verdict.Text
 	}
-
-	text := fmt.Sprintf("%d of %s would change: %s.", r.Changed, figure.Plural(r.Objects, "object"), found)
 	if !r.AsOf.IsZero() {
 		text += " The cluster is as of " + r.AsOf.UTC().Format("2006-01-02 15:04 UTC") + "."
 	}
@@ -177,6 +179,7 @@ func (r *forecastReport) asText() string {
 	}
 
 	paragraph("", r.summary())
+	out.WriteString(r.workloadsAsText())
 	for _, f := range slices.Concat(r.Findings, r.Resolved) {
 		fmt.Fprintln(&out)
 		paragraph(strings.ToUpper(f.level())+" ", f.heading)
@@ -198,7 +201,7 @@ func (r *forecastReport) asMarkdown() string {
 	var out strings.Builder
 	escape := views.EscapeMarkdown
 
-	fmt.Fprintf(&out, "## Forecast\n\n%s\n", r.summary())
+	fmt.Fprintf(&out, "## Forecast\n\n%s\n%s", escape(r.summary()), r.workloadsAsMarkdown())
 	for _, f := range slices.Concat(r.Findings, r.Resolved) {
 		fmt.Fprintf(&out, "\n- **%s**: %s\n  - %s\n  - %s\n", f.level(), escape(f.heading), escape(f.text), escape(f.blame))
 	}

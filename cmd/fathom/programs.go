@@ -160,12 +160,27 @@ func editor(env func(string) string) string {
 	return "vi"
 }
 
+// atFirstLine returns the option that opens a file at its top, where fathom says why an edit is invalid. These editors
+// can be set to return to where the user left a file of the same name, which Vim does by default.
+func atFirstLine(editor string) string {
+	program, _, _ := strings.Cut(editor, " ")
+
+	switch filepath.Base(program) {
+	case "vi", "vim", "nvim":
+		return " -c 1" // BusyBox would take +1 for a file
+	case "nano", "emacs", "emacsclient", "micro":
+		return " +1"
+	default:
+		return ""
+	}
+}
+
 // edit opens a file in the user's editor on fathom's terminal, and waits until the editor exits.
 func edit(ctx context.Context, s *term.Screen, env func(string) string, file string) error {
 	e := editor(env)
 	// Use a shell, as git does, because the command may contain options and quotes. With exec, signals reach the editor
 	// itself. That does not work if the command begins with an assignment.
-	script := e + ` "$1"`
+	script := e + atFirstLine(e) + ` "$1"`
 	if first, _, _ := strings.Cut(e, " "); !strings.Contains(first, "=") {
 		script = "exec " + script
 	}

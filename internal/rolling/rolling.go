@@ -118,6 +118,27 @@ func (w *Workload) Limits() (surge, unavailable int) {
 	return surge, unavailable
 }
 
+// StopsAllAtOnce reports whether a rollout may stop every pod before a new one is ready.
+func (w *Workload) StopsAllAtOnce() bool {
+	_, unavailable := w.Limits()
+	return w.Desired() > 0 && unavailable >= w.Desired()
+}
+
+// LowestReady returns how many pods stay ready at the least during a rollout, given how many are, and how many of these
+// are outdated.
+func (w *Workload) LowestReady(ready, outdated int) int {
+	_, unavailable := w.Limits()
+	floor := w.Desired() - unavailable
+
+	// A StatefulSet goes by its ordinals, and not by what is available. With OrderedReady, it first waits for all pods.
+	waits := w.Spec.PodManagementPolicy != string(appsv1.ParallelPodManagement) && ready < w.Desired()
+	if w.Kind == "StatefulSet" && !waits {
+		floor = min(ready, w.Desired()) - unavailable
+	}
+
+	return max(min(ready, max(floor, ready-outdated)), 0)
+}
+
 // SameTemplate follows EqualIgnoreHash.
 func SameTemplate(a, b corev1.PodTemplateSpec) bool {
 	x, y := a.DeepCopy(), b.DeepCopy()

@@ -36,7 +36,7 @@ func TestSetRequestsAndLimits(t *testing.T) {
 	term.Type("Q")
 	term.WaitFor("omitted values")
 	term.Line("memory=256Mi/512Mi")
-	term.WaitFor("from BestEffort to Burstable", "Forecast")
+	term.WaitFor("from BestEffort to Burstable", "rolling update")
 	term.Answer("y")
 	hasResources(`{"limits":{"memory":"512Mi"},"requests":{"memory":"256Mi"}}`)
 

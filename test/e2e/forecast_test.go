@@ -87,6 +87,41 @@ func checkForecasts(t *testing.T, apply ...string) {
 	}
 }
 
+// Downtime is reported, but fails a gate only if the change introduces it. An unbound PVC has no data to lose.
+func TestForecastOfDowntime(t *testing.T) {
+	c := sample(t)
+	ns := namespace(t, c)
+
+	withStrategy := func(strategy, image string) string {
+		return writeShop(t, "spec:\n  selector: {matchLabels", "spec:\n  replicas: 2\n  strategy: "+strategy+"\n  selector: {matchLabels", "web:1", image)
+	}
+	const gentle, abrupt = "{rollingUpdate: {maxUnavailable: 1}}", "{rollingUpdate: {maxUnavailable: 100%}}"
+
+	expect := func(wantCode int, args []string, parts ...string) {
+		t.Helper()
+
+		out, said, code := testcluster.Fathom(t, c.Env(t), append([]string{"forecast", "-n", ns, "--fail-on", "warning", "-f"}, args...)...)
+		if testactions.WantContains(t, out, parts...); code != wantCode {
+			t.Errorf("exit %d, want %d:\n%s%s", code, wantCode, out, said)
+		}
+	}
+
+	c.Kubectl(t, "apply", "-n", ns, "-f", withStrategy(gentle, "web:1"))
+	c.Settle(t, ns)
+	expect(0, []string{withStrategy(gentle, "web:2")}, "No problem found", "2 → 1 → 2 ready  rolling update")
+	expect(3, []string{withStrategy(abrupt, "web:2")}, "WARNING Deployment "+ns+"/web, downtime", "2 → 0 → 2 ready")
+
+	c.Kubectl(t, "apply", "-n", ns, "-f", withStrategy(abrupt, "web:1"))
+	c.Settle(t, ns)
+	expect(0, []string{withStrategy(abrupt, "web:2"), "-o", "json"}, `"level": "critical"`, `"lowest": 0`, `"downtime": true`, `"severity": "info"`)
+
+	claim := filepath.Join(t.TempDir(), "claim.yaml")
+	testactions.Must(t, os.WriteFile(claim, []byte("apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: {name: scratch}\n"+
+		"spec: {storageClassName: none, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}"), 0o600))
+	c.Kubectl(t, "create", "-n", ns, "-f", claim)
+	expect(0, []string{claim, "--delete"}, "deleting it loses no data")
+}
+
 func TestForecastInConfirmations(t *testing.T) {
 	c := sample(t)
 	ns := namespace(t, c)

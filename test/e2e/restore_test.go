@@ -98,7 +98,7 @@ func TestRestore(t *testing.T) {
 	term.Keys("C-d")
 	term.WaitFor("not a saved state")
 	term.Keys("C-p")
-	has(term.WaitFor(testcluster.AsksYes), "cluster sandbox", "on PersistentVolume kept", "requests cluster IP", "[ ] skip Job books/finished already finished")
+	has(term.WaitFor(testcluster.AsksYes), "@sandbox ─╮", "on PersistentVolume kept", "requests cluster IP", "[ ] skip Job books/finished already finished")
 	term.Answer("y")
 	term.WaitFor("steps completed", "PersistentVolumeClaim books/data: Bound to kept")
 	settle()
@@ -160,7 +160,7 @@ func TestRestore(t *testing.T) {
 	term.Line(saved)
 	term.WaitFor("saved")
 	c.Kubectl(t, "delete", "-n", "books", "cm/settings")
-	term.Command("apply "+saved, "is new")
+	term.Command("apply "+saved, "will be created")
 	term.Answer("y")
 	mode("on")
 

@@ -56,7 +56,7 @@ var tasks = []task{
 	{"Drain a node", []press{{":no enter", []string{"─ nodes", "✓ live", "▸"}}, {"r", []string{"─ Drain", "evicted"}}, confirm}, ":no enter r tab tab space tab tab tab tab tab enter"},
 	{"Run a cron job now", []press{{":cj enter", []string{"─ cronjobs", "✓ live", "▸"}}, {"t", []string{"─ Run now", testcluster.AsksYes}}, confirm}, ":cj enter t tab enter"},
 	{"See the pods of a node", []press{{":no enter", []string{"─ nodes", "✓ live", "▸"}}, {"enter", []string{"─ pods node/"}}}, ":no enter enter"},
-	{"Apply the manifests in a folder", []press{{":dir_. enter", []string{"─ Apply", "ConfigMap default/applied is new", testcluster.AsksYes}}, confirm}, ":dir_. enter a"},
+	{"Apply the manifests in a folder", []press{{":dir_. enter", []string{"─ Apply", "ConfigMap default/applied will be created", testcluster.AsksYes}}, confirm}, ":dir_. enter a"},
 	{"Watch a rollout, and see what holds it up", []press{{":dp enter", []string{"─ deployments", "payments", "✓ live"}}, {"/paym enter", []string{"update failing", "shop/payments:3.2.0-rc1"}}}, ":dp enter /paym enter enter"},
 	{"See the events of an object", []press{{"/crash enter", []string{"▸ shop"}}, {"v", []string{"─ events pod/", "BackOff"}}}, "/crash enter d"},
 	{"Describe an object", []press{{"/crash enter", []string{"▸ shop"}}, {"d", []string{"─ describe", "Restart Count"}}}, "/crash enter d"},

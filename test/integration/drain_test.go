@@ -2,7 +2,6 @@ package integration
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,6 +17,10 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/figure"
+	"fathom/internal/impact"
+	"fathom/internal/testutil/scenario"
+	"fathom/internal/testutil/testsandbox"
+	"fathom/ui/pane"
 )
 
 const (
@@ -54,17 +57,16 @@ func testDrain(t *testing.T, s *sandbox) {
 	target := actions.Target{Kind: "Node", Version: "v1", Resource: "nodes", Name: node.Name, UID: string(node.UID)}
 	r := s.runner(t)
 	drain := r.Action("nodes.drain")
-	forecast, err := r.Preview(t.Context(), drain, target, "")
-	if refused, ok := errors.AsType[*actions.Refusal](err); !ok || refused.Override == "" {
-		t.Fatalf("the preview does not ask whether the pod and the data may be lost: %v", err)
+	confirmations := scenario.NewConfirmations(t, testsandbox.Open(t, s.options(t)))
+	_, override, forecast := confirmations.Foresee(t, pane.ActMsg{Action: drain, Targets: []actions.Target{target}}, "")
+	if override != "lose 1 pod and data" {
+		t.Fatalf("the confirmation does not ask whether the pod and the data may be lost: %q", override)
 	}
-	said := strings.Join(forecast.Lines, "\n")
+	said := strings.Join(forecast.Lines(), "\n")
 	t.Log(said)
-	wantContains(t, said, "7 pods evicted", drainSpace+"/web allows evicting 1 of 3 pods at a time", drainSpace+"/single never allows evicting its only pod", drainSpace+"/bare\twill not be re-created",
-		"would stay Pending: 2 nodes: insufficient cpu", "will lose local data")
-	for _, app := range []string{"web", "single", "cache", "big"} {
-		wantContains(t, said, "\n"+drainSpace+"/"+app+"-")
-	}
+	wantContains(t, said, "7 pods evicted", drainSpace+"/web allows evicting 1 of 3 pods at a time", drainSpace+"/single never allows evicting its only pod",
+		"would stay Pending: 2 nodes: insufficient cpu", "/bare: 1 → 0 ready, not re-created", "/big: 1 → 0 ready, Pending", "/cache: 1 → 0 → 1 ready, replaced",
+		"/single: 1 ready, eviction blocked, PDB allows 0", "/web: 3 → 2 → 3 ready, replaced, PDB allows 1")
 
 	c, err := r.Confirm(drain, "", target)
 	must(t, err)
@@ -93,15 +95,15 @@ func testDrain(t *testing.T, s *sandbox) {
 	t.Log(o.Message)
 
 	for _, p := range s.podsOf(t, "", false) {
-		for _, line := range forecast.Lines { // those of one app are alike
-			name, fate, ok := strings.Cut(line, "\t")
-			if !ok || !strings.HasPrefix(name, drainSpace+"/"+p.Labels["app"]+"-") {
-				continue
+		isNamed := slices.ContainsFunc(forecast.Notes, func(note impact.Note) bool { // those of one app are alike
+			isOfApp := slices.ContainsFunc(note.Of, func(o impact.Object) bool { return strings.HasPrefix(o.Name+"-", p.Labels["app"]+"-") })
+			if p.Spec.NodeName == "" {
+				return isOfApp && strings.Contains(note.Text, "would stay Pending")
 			}
-			_, to, _ := strings.Cut(fate, "can move to ")
-			if pending := strings.Contains(fate, "would stay Pending"); pending != (p.Spec.NodeName == "") || !strings.Contains(to, p.Spec.NodeName) {
-				t.Errorf("%s is on %q; the forecast was: %s", p.Name, p.Spec.NodeName, fate)
-			}
+			return isOfApp && strings.HasPrefix(note.Text, "can move to ") && strings.Contains(note.Text, p.Spec.NodeName)
+		})
+		if !isNamed {
+			t.Errorf("%s is on %q; the forecast was:\n%s", p.Name, p.Spec.NodeName, said)
 		}
 	}
 	if now := s.daemons(t); len(stay) == 0 || !slices.Equal(now, stay) {
@@ -115,7 +117,7 @@ func testDrain(t *testing.T, s *sandbox) {
 	must(t, err)
 	target.Name, target.UID = node.Name, string(node.UID)
 	here := s.podsOf(t, node.Name, false)
-	wantContains(t, r.Previewed("nodes.taint", "ill:NoExecute", target), "will evict "+figure.Plural(len(here), "pod"), here[0].Name+"\twill be evicted immediately")
+	wantContains(t, r.Previewed("nodes.taint", "ill:NoExecute", target), "Evicts "+figure.Plural(len(here), "pod"), here[0].Name, "Evicted immediately")
 	if o = r.Act("nodes.taint", "ill:NoExecute", target); o.Status != actions.Done {
 		t.Errorf("outcome %+v", o)
 	}

@@ -18,6 +18,7 @@ import (
 	"fathom/actions/restore"
 	"fathom/internal/diff/edits"
 	"fathom/internal/manifests"
+	"fathom/internal/testutil/testactions"
 )
 
 // lossCase is an entry of testdata/losses.yaml, which explains the fields.
@@ -144,7 +145,7 @@ func (n *tenant) confirmation(a attempt) (text string, destroys, possible bool) 
 	preview, err := n.Preview(n.t.Context(), a.action, a.target, a.input)
 	n.Said = map[string]actions.Preview{a.target.UID: preview}
 
-	lines := preview.Lines
+	lines := testactions.Lines(preview)
 	if err != nil {
 		lines = append(lines, err.Error())
 	}

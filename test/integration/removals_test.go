@@ -14,6 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/actions"
+	"fathom/internal/impact"
+	"fathom/internal/testutil/testactions"
 )
 
 // Random deletions, evictions, restarts and scale-downs are made under the real controllers. Apart from a controller's
@@ -104,7 +106,7 @@ func (w *removalWorld) confirmAndRun(r removal, target actions.Target) (text str
 
 	if refusal, ok := errors.AsType[*actions.Refusal](refused); ok && refusal.Override != "" {
 		confirmation.Override(refusal.Override)
-		preview.Lines = append(preview.Lines, refusal.Reason)
+		preview.Notes = append(preview.Notes, impact.Loss.Says(refusal.Reason))
 	} else {
 		must(w.t, refused)
 	}
@@ -113,7 +115,7 @@ func (w *removalWorld) confirmAndRun(r removal, target actions.Target) (text str
 		w.t.Fatalf("%v: %s: %s", r, outcome.Status, outcome.Message)
 	}
 
-	return strings.Join(preview.Lines, "\n"), !preview.Destroys && refused == nil
+	return strings.Join(testactions.Lines(preview), "\n"), !preview.Destroys && refused == nil
 }
 
 // pick chooses by position, because the names of a ReplicaSet's pods do not follow from the seed.

@@ -114,7 +114,7 @@ func (w *revertWorld) changeAndRevert() bool {
 
 	before := w.settle()
 	text, destroys, _ := w.confirmation(revert)
-	warnings := w.Losses(w.t.Context(), revert.action, "", revert.target).Warnings
+	warnings := w.Losses(w.t.Context(), revert.action, "", revert.target).Notes.Lines()
 	w.perform(revert)
 	after := w.settle()
 

@@ -6,6 +6,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	"fathom/internal/impact"
 	"fathom/internal/safe"
 	"fathom/ui/draw"
 )
@@ -37,10 +38,10 @@ type Identity struct {
 // and never from Update.
 type Question struct {
 	ActMsg
-	Identity []safe.Text // which cluster, and through which context
-	Name     string      // what to type to confirm a critical action
-	Value    string      // the value for the action's Input, which the dialog stores here
-	Prepare  func(input string) Prepared
+	Where   Destination
+	Name    string // what to type to confirm a critical action
+	Value   string // the value for the action's Input, which the dialog stores here
+	Prepare func(input string) Prepared
 	// Refused finds out whether the action is impossible whatever is typed for its input, and why. It returns "" if it
 	// is possible. It is nil if Current does that, or if nothing is typed.
 	Refused func() string
@@ -69,6 +70,12 @@ type Question struct {
 	Again func() tea.Cmd
 }
 
+// Destination is the cluster that an action changes.
+type Destination struct {
+	Name        safe.Text // for the title
+	Description safe.Text // empty if the name says enough
+}
+
 // Yes reports whether a typed line agrees to a question that does not take a name.
 func Yes(typed string) bool {
 	return strings.EqualFold(typed, "y") || strings.EqualFold(strings.TrimSpace(typed), "yes")
@@ -76,13 +83,13 @@ func Yes(typed string) bool {
 
 // Prepared is what was found out before the user is asked.
 type Prepared struct {
-	Identity []safe.Text    // the cluster's identity, read again; nil if the Question's is still right
-	NoUndo   []string       // what will be impossible to undo, which is shown first
-	Lost     []string       // what is destroyed, which is shown next; untrusted text
-	Preview  []string       // untrusted text, one sentence each
-	Detail   [][]draw.Span  // lines to show unchanged below the sentences, such as a diff
-	Items    []actions.Item // of the Checklist
-	Denied   string         // why the action is not possible; empty if it is
+	Where  *Destination   // read again; nil if the Question's is still right
+	Report impact.Report  // of what is known without a forecast
+	Detail [][]draw.Span  // a diff
+	Items  []actions.Item // of the Checklist
+	Denied string         // why the action is not possible; empty if it is
+	// HasFailed means that Denied is a failed read, which may succeed the next time.
+	HasFailed bool
 	// Override is what the user can type to do it in spite of Denied. It is empty if that is not possible.
 	Override string
 	// ByName means that the name has to be typed, as for a critical action.

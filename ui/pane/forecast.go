@@ -1,5 +1,7 @@
 package pane
 
+import "fathom/internal/impact"
+
 // Forecaster works while a confirmation is open.
 type Forecaster struct {
 	// IsRequired means that no answer counts before the first forecast.
@@ -8,21 +10,10 @@ type Forecaster struct {
 	Start func() (news <-chan Forecast, stop func())
 }
 
-// Forecast is what is known so far. Its texts are untrusted.
+// Forecast is what is known so far.
 type Forecast struct {
-	Findings []ForecastFinding // the worst first
-	Summary  string            // one short line, in place of findings
-	Details  []string          // everything, in paragraphs
-	IsFinal  bool
+	Report  impact.Report // of the whole change; it replaces that of [Prepared]
+	IsFinal bool
 	// Restart is for the workloads that keep an old value. It may be nil.
 	Restart *ActMsg
-}
-
-// ForecastFinding is one consequence.
-type ForecastFinding struct {
-	ID   string // the same in a later forecast
-	Text string
-	// IsHarmless means that it takes one line, and is no reason to answer again.
-	IsHarmless bool
-	IsCritical bool
 }

@@ -11,6 +11,7 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/coverage"
+	"fathom/internal/impact"
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/ui/draw"
@@ -238,6 +239,10 @@ type ActMsg struct {
 	Detail func(ctx context.Context, input string) [][]draw.Span
 	// Versions are what another program will write for the action, as far as that is known.
 	Versions []actions.Versions
+	// Notes are what the view knows about the change as a whole.
+	Notes impact.Notes
+	// Workloads is what the Versions do to pods.
+	Workloads []impact.Workload
 	// Checklist lets the user select among the action's objects. It may be nil.
 	Checklist actions.Checklist
 	// Dialog lets the view that sends the message change the dialog's question. It may be nil.

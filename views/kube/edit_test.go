@@ -137,7 +137,7 @@ func (r *editRig) says(text string, want ...string) {
 }
 
 func prepared(p pane.Prepared) string {
-	text := strings.Join(append(p.Lost, p.Preview...), "\n") + "\n" + p.Denied
+	text := strings.Join(p.Report.Lines(), "\n") + "\n" + p.Denied
 	for _, spans := range p.Detail {
 		text += "\n"
 		for _, s := range spans {

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
 	kubeactions "fathom/actions/kube"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/internal/safe"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -46,16 +46,5 @@ func confirmPrune(ctx context.Context, env *views.Env, namespace string) tea.Msg
 		return pane.ToastMsg{Text: safe.String(found.Summary())}
 	}
 
-	return pane.ActMsg{Action: action, Targets: found.Targets, Dialog: func(q *pane.Question) {
-		prepare := q.Prepare
-		q.Prepare = func(input string) pane.Prepared {
-			prepared := prepare(input)
-
-			// After a run that has stopped halfway, only the remaining pods are confirmed.
-			if prepared.Denied == "" && len(q.Targets) == len(found.Targets) {
-				prepared.Lost = slices.Insert(prepared.Lost, 0, found.Summary())
-			}
-			return prepared
-		}
-	}}
+	return pane.ActMsg{Action: action, Targets: found.Targets, Notes: impact.Info.Each(found.Summary())}
 }

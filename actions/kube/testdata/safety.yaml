@@ -1,6 +1,7 @@
 # A case takes the objects of a `world`, merges `with` into them, and asks the safety check about `do` (an action and its
 # input) or `edit` (a merge patch) on the `marked` objects. `says` is the whole answer for the first of them; a line with
-# "!" requires typing the name. `forbidden` are kinds that cannot be listed. The first of an object's `owners` controls it.
+# "!" requires typing the name, "." is only in the details, "i" is no harm, "?" a check that could not be made, and "=" a
+# workload's row; the others are warnings. `forbidden` are kinds that cannot be listed. The first of an object's `owners` controls it.
 worlds:
   web:
     Node/n1: {}
@@ -60,47 +61,98 @@ cases:
     world: web
     do: objects.delete
     marked: Pod/web-a-1
-    says: ReplicaSet web-a will create a replacement, unless it is scaled down or being deleted.
+    says: "= Deployment shop/web: 2 → 1 → … ready, replaced"
   both replicas marked:
     world: web
     do: objects.delete
     marked: Pod/web-a-1 Pod/web-a-2
-    says: |
-      ReplicaSet web-a will create a replacement, unless it is scaled down or being deleted.
-      Deployment web will have no ready replica: expect downtime.
+    says: "= Deployment shop/web: 2 → 0 → … ready, replaced"
   drain of the last replicas:
     world: web
     do: nodes.drain
     marked: Node/n1
-    says: "Deployment shop/web will have no ready replica: expect downtime."
+    says: "= Deployment shop/web: 2 → 0 → … ready, replaced"
+  both replicas go below their PDB:
+    world: web
+    with: {PodDisruptionBudget/web: &oneAtATime {spec: {selector: {matchLabels: {app: web}}}, status: {disruptionsAllowed: 1}}}
+    do: objects.delete
+    marked: Pod/web-a-1 Pod/web-a-2
+    says: "= Deployment shop/web: 2 → 0 → … ready, replaced, PDB allows 1"
+  a drain obeys the PDB:
+    world: web
+    with: {PodDisruptionBudget/web: *oneAtATime}
+    do: nodes.drain
+    marked: Node/n1
+    says: |
+      i PDB shop/web allows evicting 1 of 2 pods at a time: the rest wait for ready replacements.
+      = Deployment shop/web: 2 → 1 → … ready, replaced, PDB allows 1
+  a PDB blocks the drain:
+    world: web
+    with: {PodDisruptionBudget/web: {spec: {selector: {}}, status: {expectedPods: 3, currentHealthy: 2, desiredHealthy: 2}}}
+    do: nodes.drain
+    marked: Node/n1
+    says: |
+      PDB shop/web is blocking eviction: 2 of 3 pods are healthy, 2 required. The drain will wait for more healthy pods.
+      = Deployment shop/web: 2 ready, eviction blocked, PDB allows 0
+  two PDBs forbid evicting a pod that is not Pending:
+    world: web
+    with: {PodDisruptionBudget/a: *oneAtATime, PodDisruptionBudget/b: *oneAtATime, Pod/web-a-2: {status: {phase: Pending, conditions: []}}, Deployment/web: {status: {readyReplicas: 1}}}
+    do: nodes.drain
+    marked: Node/n1
+    says: |
+      The drain will fail: more than one PDB selects shop/web-a-1. Fix the overlapping selectors.
+      = Deployment shop/web: 1 ready, eviction blocked, PDB allows 1
+  PDBs are forbidden:
+    world: web
+    forbidden: [PodDisruptionBudget]
+    do: objects.delete
+    marked: Pod/web-a-1
+    says: |
+      ? Could not check PDBs (forbidden).
+      = Deployment shop/web: 2 → 1 → … ready, replaced
+  an unbound PVC has no data:
+    world: db
+    with: {PersistentVolumeClaim/scratch: {}}
+    do: objects.delete
+    marked: PersistentVolumeClaim/scratch
+    says: |
+      ! the name
+      i PVC scratch is not bound to a volume, so deleting it loses no data.
   drain with a replica elsewhere:
     world: web
     with: {Deployment/web: {status: {readyReplicas: 3}}}
     do: nodes.drain
     marked: Node/n1
+    says: "= Deployment shop/web: 3 → 1 → … ready, replaced"
   pod that holds a deleted PVC:
     world: db
     with: &terminating {PersistentVolumeClaim/data-db-1: &deleted {metadata: {deletionTimestamp: "2000-01-01T00:00:00Z"}}}
     do: pods.kill
     marked: Pod/db-1
-    says: &lastHolder |
+    says: |
       ! PVC data-db-1 is Terminating, and exists only as long as Pod db-1. After that:
       ! 1 PVC will be permanently deleted with all data: data-db-1.
-      StatefulSet db will re-create the pod with the same name.
+      . The StatefulSet will re-create the pod with the same name.
+      = StatefulSet shop/db: 2 → 1 → … ready, replaced
   an unscheduled pod holds no PVC:
     world: db
     with: {PersistentVolumeClaim/data-db-1: *deleted, Pod/later: {spec: {volumes: [{name: d, persistentVolumeClaim: {claimName: data-db-1}}]}}}
     do: objects.delete
     marked: Pod/db-1
-    says: *lastHolder
+    says: |
+      ! PVC data-db-1 is Terminating, and exists only as long as Pod db-1. After that:
+      ! 1 PVC will be permanently deleted with all data: data-db-1.
+      . The StatefulSet will re-create the pod with the same name.
+      = StatefulSet shop/db: 2 → 1 → … ready, replaced
   a finished pod still holds the PVC:
     world: db
     with: &twoHolders {PersistentVolumeClaim/data-db-1: *deleted, Pod/dump: {spec: *mounts, status: {phase: Succeeded}}}
     do: objects.delete
     marked: Pod/db-1
     says: |
-      StatefulSet db will re-create the pod with the same name.
+      . The StatefulSet will re-create the pod with the same name.
       PVC data-db-1 is Terminating. Another pod still holds it, but no new pod can mount it.
+      = StatefulSet shop/db: 2 → 1 → … ready, replaced
   both holders marked:
     world: db
     with: *twoHolders
@@ -109,7 +161,8 @@ cases:
     says: |
       ! PVC data-db-1 is Terminating, and exists only as long as Pod db-1, dump. After that:
       ! 1 PVC will be permanently deleted with all data: data-db-1.
-      StatefulSet db will re-create the pod with the same name.
+      . The StatefulSet will re-create the pod with the same name.
+      = StatefulSet shop/db: 2 → 1 → … ready, replaced
   restart over a deleted PVC:
     world: db
     with: *terminating
@@ -118,7 +171,8 @@ cases:
     says: |
       ! PVC data-db-1 is Terminating, and exists only as long as Pod db-1. After that:
       ! 1 PVC will be permanently deleted with all data: data-db-1.
-      2 pods will be replaced one at a time, from the highest ordinal down.
+      . 2 pods will be replaced one at a time, from the highest ordinal down.
+      = StatefulSet shop/db: 2 → 1 → … ready, rolling update
   scale-down over a deleted PVC:
     world: db
     with: *terminating
@@ -127,7 +181,8 @@ cases:
     says: |
       ! PVC data-db-1 is Terminating, and exists only as long as Pod db-1. After that:
       ! 1 PVC will be permanently deleted with all data: data-db-1.
-      1 pod will be deleted: db-1.
+      . 1 pod will be deleted.
+      = StatefulSet shop/db: 2 → 1 ready, scaled down
   deleting the workload over a deleted PVC:
     world: db
     with: *terminating
@@ -136,44 +191,50 @@ cases:
     says: |
       ! PVC data-db-1 is Terminating, and exists only as long as Pod db-1. After that:
       ! 1 PVC will be permanently deleted with all data: data-db-1.
-      All its pods (2) will be deleted with it.
+      . All its pods (2) will be deleted with it.
+      = StatefulSet shop/db: 2 → 0 ready, deleted
   drain over a deleted PVC:
     world: db
     with: *terminating
     do: nodes.drain
     marked: Node/n1
-    says: &onNode |
+    says: |
       ! PVC shop/data-db-1 is Terminating, and exists only as long as Pod db-1. After that:
       ! 1 PVC will be permanently deleted with all data: data-db-1.
-      StatefulSet shop/db will have no ready replica: expect downtime.
+      = StatefulSet shop/db: 2 → 0 → … ready, replaced
   taint over a deleted PVC:
     world: db
     with: *terminating
     do: nodes.taint repair:NoExecute
     marked: Node/n1
-    says: *onNode
+    says: |
+      ! PVC shop/data-db-1 is Terminating, and exists only as long as Pod db-1. After that:
+      ! 1 PVC will be permanently deleted with all data: data-db-1.
+      = StatefulSet shop/db: 2 → 0 → … ready, replaced
   partition spares the holder:
     world: db
     with: {PersistentVolumeClaim/data-db-1: *deleted, StatefulSet/db: {spec: {updateStrategy: {rollingUpdate: {partition: 2}}}}}
     do: workloads.restart
     marked: StatefulSet/db
-    says: No pods will be replaced.
+    says: "i No pods will be replaced."
   lower partition:
     world: db
     with: {StatefulSet/db: {spec: {updateStrategy: {rollingUpdate: {partition: 2}}}, status: {updatedReplicas: 0}}}
     edit: {spec: {updateStrategy: {rollingUpdate: {partition: 1}}}}
     marked: StatefulSet/db
     says: |
-      Pending changes to the pod template will roll out now.
-      1 pod will be replaced one at a time: only those with an ordinal of 1 or more (rollingUpdate.partition).
+      i Pending changes to the pod template will roll out now.
+      i 1 pod will be replaced one at a time: only those with an ordinal of 1 or more (rollingUpdate.partition).
+      = StatefulSet shop/db: 2 → 1 → … ready, rolling update
   restart with an emptyDir:
     world: web
     with: {Pod/web-a-1: {spec: {volumes: [{name: uploads, emptyDir: {}}]}}}
     do: workloads.restart
     marked: Deployment/web
     says: |
-      2 pods will be replaced in a rolling update: maxUnavailable 25%, maxSurge 25%.
+      . 2 pods will be replaced in a rolling update: maxUnavailable 25%, maxSurge 25%.
       Local data will be lost: emptyDir uploads.
+      = Deployment shop/web: 2 → … ready, rolling update
   scale-down with ephemeral volumes:
     world: web
     with:
@@ -183,22 +244,25 @@ cases:
     do: workloads.scale 1
     marked: Deployment/web
     says: |
-      1 pod will be deleted.
+      . 1 pod will be deleted.
       Local data will be lost: ephemeral volume tmp (1 PVC).
+      = Deployment shop/web: 2 → 1 ready, scaled down
   edit with Recreate:
     world: web
     with: {Deployment/web: {spec: {strategy: {type: Recreate, rollingUpdate: null}}}}
     edit: &v2 {spec: {template: {spec: {containers: [{name: app, image: "web:2"}]}}}}
     marked: Deployment/web
-    says: "2 pods will be replaced. All old pods stop before new ones start (strategy Recreate): expect downtime."
+    says: |
+      . 2 pods will be replaced. All old pods stop before new ones start (strategy Recreate).
+      = Deployment shop/web: 2 → 0 → … ready, strategy Recreate
   rolling update that may stop all:
     world: web
     with: {Deployment/web: {spec: {strategy: {rollingUpdate: {maxUnavailable: 100%}}}}}
     edit: *v2
     marked: Deployment/web
     says: |
-      2 pods will be replaced in a rolling update: maxUnavailable 100%, maxSurge 25%.
-      Deployment web will have no ready replica: expect downtime.
+      . 2 pods will be replaced in a rolling update: maxUnavailable 100%, maxSurge 25%.
+      = Deployment shop/web: 2 → 0 → … ready, rolling update
   rollback of a stuck rollout:
     world: web
     with:
@@ -208,8 +272,9 @@ cases:
     do: workloads.image web:1
     marked: Deployment/web
     says: |
-      1 outdated pod will be deleted.
-      2 pods with this template will keep running.
+      . 1 outdated pod will be deleted.
+      . 2 pods with this template will keep running.
+      = Deployment shop/web: 2 → … ready, rolling update
   rollback of half a StatefulSet:
     world: db
     with:
@@ -219,8 +284,9 @@ cases:
     do: workloads.image web:1
     marked: StatefulSet/db
     says: |
-      1 pod will be replaced one at a time, from the highest ordinal down.
-      1 pod with this template will keep running.
+      . 1 pod will be replaced one at a time, from the highest ordinal down.
+      . 1 pod with this template will keep running.
+      = StatefulSet shop/db: 2 → 1 → … ready, rolling update
   scale to zero under KEDA:
     world: web
     with:
@@ -230,13 +296,14 @@ cases:
     do: workloads.scale 0
     marked: Deployment/web
     says: |
-      All its pods (2) will be deleted. The workload will be unavailable until it is scaled up again.
+      . 2 pods will be deleted.
       KEDA ScaledObject web will scale it up again: to minReplicaCount, or when a trigger is active. Pause it first.
+      = Deployment shop/web: 2 → 0 ready, scaled down
   elapsed deadline of a Job:
     with: {Job/import: {spec: {selector: {matchLabels: {job: import}}}, status: {active: 1, startTime: "1999-01-01T00:00:00Z"}}}
     edit: {spec: {activeDeadlineSeconds: 600}}
     marked: Job/import
-    says: activeDeadlineSeconds has already elapsed, so the Job will fail, and 1 active pod will be deleted.
+    says: "activeDeadlineSeconds has already elapsed, so the Job will fail, and 1 active pod will be deleted."
 
   # Fields whose change makes a controller delete something.
   node label that a DaemonSet selects:
@@ -247,10 +314,11 @@ cases:
     do: objects.label disks-
     marked: Node/n1
     says: |
-      ! PVC shop/ledger is Terminating, and exists only as long as Pod store-1. After that:
-      ! 1 PVC will be deleted (not bound to a volume): ledger.
+      ! the name
       Pods whose DaemonSet no longer selects the node will be deleted at once: shop/store-1.
       Local data will be lost: emptyDir buffer.
+      i PVC ledger is not bound to a volume, so deleting it loses no data.
+      = DaemonSet shop/store: 2 → 1 ready, removed
   node label that nothing selects:
     world: daemon
     do: objects.label team=shop
@@ -266,12 +334,13 @@ cases:
     says: |
       Pods whose DaemonSet no longer selects the node will be deleted at once: shop/store-1.
       Local data will be lost: emptyDir buffer.
+      = DaemonSet shop/store: 2 → 1 ready, removed
   node label without the DaemonSet:
     world: daemon
     forbidden: [DaemonSet/store]
     do: objects.label team=shop
     marked: Node/n1
-    says: Could not check the node affinity of the DaemonSets on the node (forbidden).
+    says: "? Could not check the node affinity of the DaemonSets on the node (forbidden)."
   node label that a Deployment selects:
     world: web
     with: {Node/n1: {metadata: {labels: {disks: local}}}, Pod/web-a-1: {spec: {nodeSelector: {disks: local}}}}
@@ -284,20 +353,23 @@ cases:
     marked: DaemonSet/store
     says: |
       Pods on nodes that the DaemonSet no longer selects will be deleted at once, without a rolling update: store-1.
-      The update strategy is OnDelete: pods on nodes that are still selected will keep running until deleted.
+      i The update strategy is OnDelete: pods on nodes that are still selected will keep running until deleted.
       Local data will be lost: emptyDir buffer.
+      = DaemonSet shop/store: 2 → 1 ready, removed
   DaemonSet that selects more nodes:
     world: daemon
     edit: {spec: {template: {spec: {nodeSelector: null}}}}
     marked: DaemonSet/store
-    says: "The update strategy is OnDelete: 1 pod will keep running until deleted."
+    says: "i The update strategy is OnDelete: 1 pod will keep running until deleted."
   shorter toleration:
     with:
       Node/n1: {spec: {taints: [{key: repair, effect: NoExecute}]}}
       Pod/tool: {spec: {nodeName: n1, tolerations: [{key: repair}]}}
     edit: {spec: {tolerations: [{key: repair, tolerationSeconds: 60}]}}
     marked: Pod/tool
-    says: "! Pod tool will be deleted within 60s: it tolerates a NoExecute taint of its node no longer than that. It has no controller, and will not be re-created."
+    says: |
+      ! Pod tool will be deleted within 60s: it tolerates a NoExecute taint of its node no longer than that. It has no controller, and will not be re-created.
+      = Pod shop/tool: 0 ready, not re-created
   deadline of a pod:
     world: db
     with: {Pod/db-0: {status: {startTime: "1999-01-01T00:00:00Z"}}}
@@ -306,6 +378,7 @@ cases:
     says: |
       activeDeadlineSeconds has already elapsed, so Pod db-0 will be terminated and fail.
       Controlled by StatefulSet db, which may revert this: change the owner instead.
+      = StatefulSet shop/db: 2 → 1 → … ready, replaced
   lower history limit:
     world: cron
     edit: {spec: {successfulJobsHistoryLimit: 1}}
@@ -325,7 +398,7 @@ cases:
     marked: CronJob/export
     says: |
       Completed Jobs and their logs beyond successfulJobsHistoryLimit (1) will be deleted.
-      Could not check which Jobs these are, and what they own (forbidden).
+      ? Could not check which Jobs these are, and what they own (forbidden).
   concurrency policy Replace:
     world: cron
     with: {CronJob/export: {status: {active: [{name: export-3, uid: Job/export-3}]}}, ConfigMap/progress: {owners: Job/export-3}}
@@ -363,15 +436,17 @@ cases:
     marked: Deployment/web
     says: |
       ! Deleted with the revision that owns them, which undo cannot restore: Secret key.
-      2 pods will be replaced in a rolling update: maxUnavailable 25%, maxSurge 25%.
+      . 2 pods will be replaced in a rolling update: maxUnavailable 25%, maxSurge 25%.
+      = Deployment shop/web: 2 → … ready, rolling update
   stalled rollout with a higher maxUnavailable:
     world: web
     with: {Deployment/web: {spec: {template: {spec: {containers: [{name: app, image: "web:2"}]}}}, status: {replicas: 3, updatedReplicas: 1}}}
     edit: {spec: {strategy: {rollingUpdate: {maxUnavailable: 1}}}}
     marked: Deployment/web
     says: |
-      Pending changes to the pod template will roll out now.
-      2 pods will be replaced in a rolling update: maxUnavailable 1, maxSurge 25%.
+      i Pending changes to the pod template will roll out now.
+      . 2 pods will be replaced in a rolling update: maxUnavailable 1, maxSurge 25%.
+      = Deployment shop/web: 2 → 1 → … ready, rolling update
   rollback by annotation:
     world: web
     do: objects.annotate deprecated.deployment.rollback.to=1
@@ -382,7 +457,9 @@ cases:
     with: {HorizontalPodAutoscaler/web: {spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}, maxReplicas: 9}}}
     edit: {spec: {maxReplicas: 1}}
     marked: HorizontalPodAutoscaler/web
-    says: "The autoscaler will scale Deployment web down to 1 at once: 1 pod will be deleted."
+    says: |
+      The autoscaler will scale Deployment web down to 1 at once: 1 pod will be deleted.
+      = Deployment shop/web: 2 → 1 ready, scaled down
   pod that a DaemonSet adopts:
     world: daemon
     with: {Pod/tool: {spec: {nodeName: n1}}}
@@ -397,7 +474,9 @@ cases:
     world: web
     do: objects.delete
     marked: Deployment/web
-    says: All its pods (2) will be deleted with it.
+    says: |
+      . All its pods (2) will be deleted with it.
+      = Deployment shop/web: 2 → 0 ready, deleted
   custom resource with a Secret:
     with: {Database/orders: {}, Secret/backup-key: {owners: Database/orders}, Backup/nightly: {owners: Database/orders}}
     do: objects.delete
@@ -411,6 +490,7 @@ cases:
     says: |
       Its dependents will also be deleted, and undo cannot restore them: Deployment web; Pod web-a-1, web-a-2.
       Local data will be lost: emptyDir wal.
+      = Deployment shop/web: 2 → 0 ready, deleted
   Secret behind a custom resource:
     with: {Service/web: {spec: {selector: {app: web}}}, Backup/b: {owners: Service/web}, Secret/key: {owners: Backup/b}}
     do: objects.delete
@@ -420,7 +500,7 @@ cases:
     with: {Service/legacy: {}}
     do: objects.delete
     marked: Service/legacy
-    says: The Service has no selector. Endpoints with its name will also be deleted, and undo cannot restore them.
+    says: "The Service has no selector. Endpoints with its name will also be deleted, and undo cannot restore them."
   another owner remains:
     with: &twoOwners {Database/a: {}, Database/b: {}, Secret/key: {owners: Database/a Database/b}}
     do: objects.delete
@@ -429,37 +509,38 @@ cases:
     with: *twoOwners
     do: objects.delete
     marked: Database/a Database/b
-    says: &key "! Its dependents will also be deleted, and undo cannot restore them: Secret key."
+    says: "! Its dependents will also be deleted, and undo cannot restore them: Secret key."
   the other owner is gone:
     with: {Database/a: {}, Secret/key: {owners: Database/a Database/b}}
     do: objects.delete
     marked: Database/a
-    says: *key
+    says: "! Its dependents will also be deleted, and undo cannot restore them: Secret key."
   token of a ServiceAccount:
     with: {ServiceAccount/ci: {}, Secret/key: {metadata: {annotations: {kubernetes.io/service-account.uid: ServiceAccount/ci}}}}
     do: objects.delete
     marked: ServiceAccount/ci
-    says: *key
+    says: "! Its dependents will also be deleted, and undo cannot restore them: Secret key."
   restart of a pod that owns a lock:
     world: web
     with: {ConfigMap/leader: {owners: Pod/web-a-1}}
     do: workloads.restart
     marked: Deployment/web
     says: |
-      2 pods will be replaced in a rolling update: maxUnavailable 25%, maxSurge 25%.
+      . 2 pods will be replaced in a rolling update: maxUnavailable 25%, maxSurge 25%.
       Deleted with the pod that owns them, which undo cannot restore: ConfigMap leader.
+      = Deployment shop/web: 2 → … ready, rolling update
 
   # What undo cannot restore.
   edit that drops a password:
     with: &settings {ConfigMap/settings: {data: {DB_PASSWORD: Madeup7Value, mode: fast}}}
     edit: {data: {DB_PASSWORD: null}}
     marked: ConfigMap/settings
-    says: &password "! A masked value in data.DB_PASSWORD will be lost: fathom does not store it, so undo cannot restore it."
+    says: "! A masked value in data.DB_PASSWORD will be lost: fathom does not store it, so undo cannot restore it."
   password of the same length:
     with: *settings
     edit: {data: {DB_PASSWORD: Madeup8Value}}
     marked: ConfigMap/settings
-    says: *password
+    says: "! A masked value in data.DB_PASSWORD will be lost: fathom does not store it, so undo cannot restore it."
   edit beside a password:
     with: *settings
     edit: {data: {mode: slow}}
@@ -468,15 +549,16 @@ cases:
     with: {ConfigMap/settings: {data: {app.ini: "password=Madeup7Value\nmode=fast\n"}}}
     edit: {data: {app.ini: "password=Madeup7Value\nmode=slow\n"}}
     marked: ConfigMap/settings
-    says: Undo cannot restore data.app.ini unless you enter the masked values again.
+    says: "Undo cannot restore data.app.ini unless you enter the masked values again."
   a revision keeps the template's password:
     world: web
     with: {Deployment/web: {spec: {template: {spec: {containers: [{name: app, env: [{name: DB_PASSWORD, value: Madeup7Value}]}]}}}}}
     edit: *v2
     marked: Deployment/web
     says: |
-      2 pods will be replaced in a rolling update: maxUnavailable 25%, maxSurge 25%.
+      . 2 pods will be replaced in a rolling update: maxUnavailable 25%, maxSurge 25%.
       Undo cannot restore spec.template.spec.containers[app].env unless you enter the masked values again.
+      = Deployment shop/web: 2 → … ready, rolling update
 
   # Checks that cannot be made.
   kinds that cannot be searched:
@@ -484,7 +566,7 @@ cases:
     forbidden: [Backup, Secret, Job, Service]
     do: objects.delete
     marked: Database/orders
-    says: "Could not search for dependents: Secret, Backup, Job and 1 more (forbidden)."
+    says: "? Could not search for dependents: Secret, Backup, Job and 1 more (forbidden)."
   owner of PVCs that cannot be read:
     with: {Database/orders: {}, PersistentVolumeClaim/data: {owners: Backup/b}}
     forbidden: [Backup]
@@ -492,21 +574,23 @@ cases:
     marked: Database/orders
     says: |
       ! Could not check for owned PVCs, which would also be deleted.
-      Could not search for dependents: Backup (forbidden).
+      ? Could not search for dependents: Backup (forbidden).
   restart without the PVCs:
     world: db
     forbidden: [PersistentVolumeClaim]
     do: workloads.restart
     marked: StatefulSet/db
     says: |
-      2 pods will be replaced one at a time, from the highest ordinal down.
-      Could not search for dependents: PersistentVolumeClaim (forbidden).
-      Could not check whether a mounted PVC is Terminating (forbidden).
+      . 2 pods will be replaced one at a time, from the highest ordinal down.
+      ? Could not search for dependents: PersistentVolumeClaim (forbidden).
+      ? Could not check whether a mounted PVC is Terminating (forbidden).
+      = StatefulSet shop/db: 2 → 1 → … ready, rolling update
   restart without the pods:
     world: web
     forbidden: [Pod]
     do: workloads.restart
     marked: Deployment/web
     says: |
-      2 pods will be replaced in a rolling update: maxUnavailable 25%, maxSurge 25%.
-      Could not check the pods for local data and Terminating PVCs (forbidden).
+      . 2 pods will be replaced in a rolling update: maxUnavailable 25%, maxSurge 25%.
+      ? Could not check the pods for local data and Terminating PVCs (forbidden).
+      = Deployment shop/web: 2 → … ready, rolling update

@@ -35,8 +35,8 @@ a deleted volume is selected:
   saved: [*deleting]
   toggle: [PersistentVolume pv]
   plan: |
-    From backup.db: create 2.
     PersistentVolume pv: reclaim policy was Delete, so the disk may have been deleted with the PVC.
+    From backup.db: create 2.
     [x] create PersistentVolume pv: needed by PersistentVolumeClaim data; reclaim policy set to Retain
     [x] create PersistentVolumeClaim shop/data: on PersistentVolume pv
   fields: *bound
@@ -45,8 +45,8 @@ a volume is about to be deleted:
   picked: [*claim]
   live: [*deleting]
   plan: |
-    From backup.db: create 1.
     PersistentVolumeClaim shop/data: PersistentVolume pv has reclaim policy Delete, so its disk may already be deleted. The policy will be set to Retain.
+    From backup.db: create 1.
     [x] create PersistentVolumeClaim shop/data: on PersistentVolume pv
   fields: *bound
 
@@ -54,8 +54,8 @@ a clone has lost its volume and its source:
   picked: [{kind: PersistentVolumeClaim, metadata: {name: data}, spec: {volumeName: pv, dataSource: {kind: PersistentVolumeClaim, name: golden}}}]
   saved: [*deleting]
   plan: |
-    From backup.db: create 1, skip 1.
     PersistentVolumeClaim shop/data: will be restored WITHOUT its data: PersistentVolume pv no longer exists.
+    From backup.db: create 1, skip 1.
     [ ] skip PersistentVolume pv: reclaim policy was Delete, so the disk may have been deleted with the PVC
     [x] create PersistentVolumeClaim shop/data: drops dataSource PersistentVolumeClaim golden, which no longer exists
   fields: {PersistentVolumeClaim/data .spec: "{}", PersistentVolume/pv .kind: absent}
@@ -64,8 +64,8 @@ the volume belongs to another claim:
   picked: [*claim]
   live: [{kind: PersistentVolume, metadata: {name: pv}, spec: {claimRef: {namespace: shop, name: other, uid: other}}}]
   plan: |
-    From backup.db: create 1.
     PersistentVolumeClaim shop/data: will be restored WITHOUT its data: PersistentVolume pv is now claimed by PersistentVolumeClaim shop/other.
+    From backup.db: create 1.
     [x] create PersistentVolumeClaim shop/data
   fields: {PersistentVolume/pv .spec.claimRef.uid: other, PersistentVolumeClaim/data .spec.volumeName: ""}
 
@@ -118,6 +118,7 @@ a StatefulSet's claims are unreadable, but still in the cluster:
   - {kind: PersistentVolumeClaim, metadata: {name: data-db-2}}
   plan: |
     From backup.db: create 1.
+    StatefulSet shop/db: 0 → … ready, created.
     [x] create StatefulSet shop/db: cannot read its dependencies (persistentvolumeclaims) from the restore source
 
 a custom resource's Secrets are unreadable:
@@ -133,8 +134,8 @@ a custom resource is selected in spite of unreadable Secrets:
   unreadable: [secrets]
   toggle: [Database shop/db]
   plan: |
-    From backup.db: create 1.
     Database shop/db: secrets could not be read from the restore source; the controller may create replacements.
+    From backup.db: create 1.
     [x] create Database shop/db: cannot read its dependencies (secrets) from the restore source
   fields: {Database/db .kind: Database}
 
@@ -159,9 +160,9 @@ addresses and hand-written Endpoints:
   saved: [{kind: Endpoints, metadata: {name: dns}}, {kind: Endpoints, metadata: {name: late}}]
   live: [{kind: Service, metadata: {name: other}, spec: {clusterIP: 10.0.0.11, ports: [{nodePort: 30001}]}}]
   plan: |
-    From backup.db: create 4.
     Service shop/web: cluster IP 10.0.0.11 is in use by Service shop/other; a new one will be allocated.
     Service shop/web: node port 30001 is in use by Service shop/other; a new one will be allocated.
+    From backup.db: create 4.
     [x] create Service shop/dns: requests cluster IP 10.0.0.10
     [x] create Service shop/late: requests cluster IP 10.0.0.99
     [x] create Service shop/web
@@ -182,6 +183,7 @@ a stuck rollout:
   - {apiVersion: apps/v1, kind: ReplicaSet, spec: {replicas: 1}, metadata: {name: web-2, annotations: *second, ownerReferences: *ofWeb}}
   plan: |
     From backup.db: create 3.
+    Deployment shop/web: 0 → … ready, created.
     [x] create ReplicaSet shop/web-1: rollout history
     [x] create ReplicaSet shop/web-2: rollout history
     [x] create Deployment shop/web
@@ -193,6 +195,7 @@ another Deployment would adopt the history:
   live: [{apiVersion: apps/v1, kind: Deployment, metadata: {name: rival}, spec: *all}]
   plan: |
     From backup.db: create 2, skip 1.
+    Deployment shop/web: 0 → … ready, created.
     [x] create Deployment shop/web
     [x] create ReplicaSet shop/web-1: rollout history; scaled to 0
     --- skip ReplicaSet shop/web-2: Deployment web will re-create its current revision
@@ -235,8 +238,9 @@ a namespace with finished work:
   - {kind: Pod, metadata: {name: db-0, ownerReferences: [{apiVersion: apps/v1, kind: StatefulSet, name: db, controller: true}]}}
   - {kind: Pod, metadata: {name: stray, ownerReferences: [{apiVersion: apps/v1, kind: StatefulSet, name: gone, controller: true}]}}
   plan: |
-    From backup.db: create 2, skip 5.
     Dry run skipped for 1 object: a namespace or another dependency must be created first.
+    From backup.db: create 2, skip 5.
+    StatefulSet shop/db: 0 → … ready, created.
     [ ] skip ConfigMap shop/leaving: was already terminating when it was saved
     [ ] skip Pod shop/stray: owned by StatefulSet gone, which is not being restored
     [ ] skip Job shop/spring: owned by PerconaXtraDBClusterRestore spring, which is not being restored
@@ -271,17 +275,18 @@ what cannot be restored:
 
 a StatefulSet would adopt and remove an orphan:
   picked: [&scaled {apiVersion: apps/v1, kind: StatefulSet, metadata: {name: db}, spec: {replicas: 2, volumeClaimTemplates: [{metadata: {name: data}}], persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}}}]
-  live: [{kind: Pod, metadata: {name: db-1}}, {kind: Pod, metadata: {name: db-2}}, {kind: PersistentVolumeClaim, metadata: {name: data-db-2}}]
+  live: [{kind: Pod, metadata: {name: db-1}}, {kind: Pod, metadata: {name: db-2}}, {kind: PersistentVolumeClaim, metadata: {name: data-db-2}, spec: {volumeName: pv}},
+    {kind: PersistentVolume, metadata: {name: pv}, spec: {persistentVolumeReclaimPolicy: Delete}}]
   plan: |
     Restore: nothing is selected.
-    [ ] skip StatefulSet shop/db: would destroy data: The StatefulSet will adopt and remove Pod db-2. 1 PVC will be deleted (not bound to a volume): data-db-2. persistentVolumeClaimRetentionPolicy is set to whenScaled: Delete.
+    [ ] skip StatefulSet shop/db: would destroy data: The StatefulSet will adopt and remove Pod db-2. 1 PVC will be permanently deleted with all data: data-db-2. persistentVolumeClaimRetentionPolicy is set to whenScaled: Delete.
 
 an autoscaler would scale down:
   picked: [{apiVersion: autoscaling/v2, kind: HorizontalPodAutoscaler, metadata: {name: db}, spec: {minReplicas: 1, scaleTargetRef: {kind: StatefulSet, name: db}}}]
   live: [*scaled, {kind: PersistentVolumeClaim, metadata: {name: data-db-1}}]
   plan: |
     Restore: nothing is selected.
-    [ ] skip HorizontalPodAutoscaler shop/db: would destroy data: The autoscaler can scale StatefulSet shop/db down to 1. If it does: 1 PVC will be deleted (not bound to a volume): data-db-1. persistentVolumeClaimRetentionPolicy is set to whenScaled: Delete.
+    [ ] skip HorizontalPodAutoscaler shop/db: would delete a PVC, which is not bound to a volume yet
 
 a Helm release was installed anew:
   picked:
@@ -315,9 +320,10 @@ a rejected pod does not stop the run:
   picked: [{kind: Namespace, metadata: {name: shop}}]
   saved: [*web, {kind: Pod, metadata: {name: forbidden}, spec: {volumes: [{name: v, configMap: {name: conf}}]}}]
   plan: |
-    From backup.db: create 3.
     Pod shop/forbidden: needs ConfigMap conf, which does not exist and is not being restored.
     Dry run skipped for 2 objects: a namespace or another dependency must be created first.
+    From backup.db: create 3.
+    Deployment shop/web: 0 → … ready, created.
     [x] create Namespace shop
     [x] create Pod shop/forbidden
     [x] create Deployment shop/web
@@ -329,8 +335,9 @@ a rejected claim stops it:
   picked: [{kind: Namespace, metadata: {name: shop}}]
   saved: [*web, {kind: PersistentVolumeClaim, metadata: {name: forbidden}}]
   plan: |
-    From backup.db: create 3.
     Dry run skipped for 2 objects: a namespace or another dependency must be created first.
+    From backup.db: create 3.
+    Deployment shop/web: 0 → … ready, created.
     [x] create Namespace shop
     [x] create PersistentVolumeClaim shop/forbidden
     [x] create Deployment shop/web
@@ -353,8 +360,8 @@ credentials of a ServiceAccount:
   - {kind: ServiceAccount, metadata: {name: ci}, imagePullSecrets: [{name: ci-dockercfg-jzxmt}]}
   - {kind: Secret, metadata: {name: ci-dockercfg-jzxmt, annotations: *ci}}
   plan: |
-    From backup.db: create 2, skip 1.
     Secret shop/ci: will get a new token; copies of the old token will not work.
+    From backup.db: create 2, skip 1.
     [x] create ServiceAccount shop/ci: needed by Secret ci
     [x] create Secret shop/ci
     --- skip Secret shop/ci-dockercfg-jzxmt: generated for the old ServiceAccount
@@ -372,8 +379,8 @@ redacted values are never restored:
   - {kind: ConfigMap, metadata: {name: hosts}, data: {db: "10.0.0.1:5432"}}
   toggle: [ConfigMap shop/hosts]
   plan: |
-    From backup.db: create 1, skip 3.
     Pod shop/web: needs Secret db, which does not exist and is not being restored.
+    From backup.db: create 1, skip 3.
     [x] create Pod shop/web
     --- skip Secret shop/db: redacted in the source: data.password
     --- skip ConfigMap shop/blob: redacted in the source: binaryData.key
@@ -391,6 +398,7 @@ a masked checksum is omitted, or stays as it is:
   - {apiVersion: apps/v1, kind: Deployment, metadata: {name: web, labels: {tier: new}}, spec: {template: {metadata: {annotations: {checksum/config: 3fa9}}}}}
   plan: |
     From backup.db: create 1, overwrite 1, skip 1.
+    Deployment shop/gone: 0 → … ready, created.
     [x] overwrite Deployment shop/web: see the diff below; keeps the live annotation checksum/config (masked in the source)
     [x] create Deployment shop/gone: omits the annotation checksum/config (masked in the source)
     --- skip ConfigMap shop/login: redacted in the source: metadata.annotations.password-hash

@@ -18,6 +18,7 @@ import (
 	"fathom/actions/journal"
 	"fathom/actions/registry"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/internal/testutil/testapi"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
@@ -148,7 +149,7 @@ func TestASampleActionHasWhatEveryActionHas(t *testing.T) {
 				}
 				return
 			}
-			if asked.Denied != "" || !strings.HasPrefix(asked.Preview[0], "Node worker-0002 will change: annotation") || outs[0].Status != actions.Done {
+			if asked.Denied != "" || !strings.HasPrefix(asked.Report.Notes.At(impact.Plan)[0].String(), "Node worker-0002 will change: annotation") || outs[0].Status != actions.Done {
 				t.Errorf("%+v, %+v", asked, outs)
 			}
 			if len(sent) != 1 {

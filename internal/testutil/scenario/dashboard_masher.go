@@ -141,7 +141,7 @@ func endOfEdge(s *pty.Screen, x, y int) int {
 	return y
 }
 
-var dialogTitle = regexp.MustCompile(`╭─ (Delete|Uncordon) ─*╮`)
+var dialogTitle = regexp.MustCompile(`╭─ (Delete|Uncordon)[^╮]*╮`)
 
 // textOfDialog leaves out the panes around it, which name other objects.
 func textOfDialog(s *pty.Screen) string {

@@ -171,8 +171,8 @@ func (f *API) Seed() {
 		"labels":{"app":"cart"},"ownerReferences":[{"apiVersion":"apps/v1","kind":"StatefulSet","name":"cart","uid":"u-s","controller":true}]},
 		"spec":{"terminationGracePeriodSeconds":30,"containers":[]}}`)
 	f.Set("/apis/policy/v1/namespaces/shop/poddisruptionbudgets", `{"kind":"PodDisruptionBudgetList","apiVersion":"policy/v1","items":[
-		{"metadata":{"name":"cart-pdb"},"spec":{"selector":{"matchLabels":{"app":"cart"}}},"status":{"disruptionsAllowed":0}},
-		{"metadata":{"name":"other-pdb"},"spec":{"selector":{"matchLabels":{"app":"other"}}}}]}`)
+		{"metadata":{"name":"cart-pdb","namespace":"shop"},"spec":{"selector":{"matchLabels":{"app":"cart"}}},"status":{"disruptionsAllowed":0}},
+		{"metadata":{"name":"other-pdb","namespace":"shop"},"spec":{"selector":{"matchLabels":{"app":"other"}}}}]}`)
 	f.Set("/apis/autoscaling/v2/namespaces/shop/horizontalpodautoscalers", `{"kind":"HorizontalPodAutoscalerList","apiVersion":"autoscaling/v2","items":[
 		{"metadata":{"name":"cart-hpa"},"spec":{"scaleTargetRef":{"apiVersion":"apps/v1","kind":"Deployment","name":"cart"},"minReplicas":2,"maxReplicas":9}}]}`)
 	for _, kind := range []string{"Deployment", "StatefulSet", "DaemonSet", "ReplicaSet"} {

@@ -101,7 +101,7 @@ func (r *Rig) Previewed(id, input string, t actions.Target) string {
 	p, err := r.Preview(r.T.Context(), r.Action(id), t, input)
 	Must(r.T, err)
 	r.Said = map[string]actions.Preview{t.UID: p}
-	return strings.Join(p.Lines, "\n")
+	return strings.Join(Lines(p), "\n")
 }
 
 // Journalled returns the report for the journal, which must be intact.
@@ -186,3 +186,6 @@ func (r *Rig) Kept(o actions.Outcome) (*actions.Undo, error) {
 	}
 	return r.Undo(all[i])
 }
+
+// Lines returns all that a preview says, the worst first.
+func Lines(p actions.Preview) []string { return p.Impact().Report().Lines() }

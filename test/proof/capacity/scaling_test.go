@@ -13,8 +13,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"fathom/actions"
+	"fathom/internal/testutil/scenario"
 	"fathom/internal/testutil/testactions"
 	"fathom/internal/testutil/testcluster"
+	"fathom/ui/pane"
 )
 
 func (w *world) checkScaling(t *testing.T) {
@@ -23,6 +26,7 @@ func (w *world) checkScaling(t *testing.T) {
 	w.Kubectl(t, "taint", "node", w.nodes[4], w.nodes[7], "team=a:NoSchedule")
 	w.Kubectl(t, append([]string{"label", "node"}, append(slices.Clone(w.nodes[2:7]), "disk=ssd")...)...)
 	rig, equal := w.connect(t), 0
+	confirmations := scenario.NewConfirmations(t, rig.Cluster())
 
 	for i := range cases {
 		namespace, initial, added := fmt.Sprint("case-", i), w.IntN(2), 10+w.IntN(15)
@@ -34,11 +38,12 @@ func (w *world) checkScaling(t *testing.T) {
 			return w.awaitScheduled(t, namespace, replicas)
 		}
 
-		before := scaleTo(initial)
-		_, forecast, _ := strings.Cut(rig.Previewed("workloads.scale", strconv.Itoa(initial+added), target), "Forecast: ")
-		placed := scaleTo(initial+added) - before
+		scaleTo(initial)
+		w.Settle(t, namespace)
+		_, _, report := confirmations.Foresee(t, pane.ActMsg{Action: rig.Action("workloads.scale"), Targets: []actions.Target{target}}, strconv.Itoa(initial+added))
+		placed := scaleTo(initial + added)
 
-		if t.Logf("%d placed; %s", placed, strings.ReplaceAll(forecast, "\n", " ")); strings.HasPrefix(forecast, fmt.Sprintf("%d of %d fit", placed, added)) {
+		if t.Logf("%d placed; %s", placed, report.Lines()); report.Workloads[0].After == placed {
 			equal++
 		}
 		scaleTo(0)

@@ -12,6 +12,7 @@ import (
 	"fathom/actions"
 	"fathom/actions/journal"
 	"fathom/internal/config/remember"
+	"fathom/internal/testutil/testactions"
 	"fathom/internal/testutil/testapi"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
@@ -130,7 +131,7 @@ func TestForwardingForOtherMachinesIsAsked(t *testing.T) {
 		t.Fatalf("not asked: %+v", m)
 	}
 	preview, err := env.Runner.Preview(t.Context(), m.Action, m.Targets[0], *m.Input)
-	lines := preview.Lines
+	lines := testactions.Lines(preview)
 	if text := strings.Join(lines, " "); err != nil || !strings.Contains(text, "anyone who can reach this machine") {
 		t.Errorf("%s, %v", text, err)
 	}

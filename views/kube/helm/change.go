@@ -16,6 +16,7 @@ import (
 	"fathom/actions/loss"
 	"fathom/actions/registry"
 	"fathom/analysis/helm"
+	"fathom/internal/impact"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/list"
@@ -42,7 +43,7 @@ type helmChange struct {
 	command          string
 	args             []string // after the name of the release
 	flags            []string
-	says             []string
+	says             impact.Notes
 	loss             loss.Helm
 	deleted, applied []actions.Target
 }
@@ -63,7 +64,7 @@ func changeRelease(prepare func(*helmChange, context.Context) error) func(*relea
 				if err != nil {
 					return views.Failed(err)
 				}
-				return c.ask()
+				return c.ask(ctx)
 			})
 		})
 	}
@@ -111,11 +112,11 @@ func (c *helmChange) rollBack(ctx context.Context) error {
 			continue
 		}
 		c.action, c.command, c.args = execactions.Helm.RollBack, "rollback", []string{strconv.Itoa(helm.Revision(m))}
-		c.says = []string{fmt.Sprintf("Rolls back from revision %d to %s, creating a new revision.", c.row.newest, c.args[0])}
+		c.says = impact.Plan.Each(fmt.Sprintf("Rolls back from revision %d to %s, creating a new revision.", c.row.newest, c.args[0]))
 		if reapplies {
-			c.says[0] = "Applies revision " + c.args[0] + " again, creating a new revision."
+			c.says[0].Text = "Applies revision " + c.args[0] + " again, creating a new revision."
 		} else if !helm.Worked(m, to) {
-			c.says = append(c.says, "Revision "+c.args[0]+" was never deployed successfully.")
+			c.says = append(c.says, impact.Warning.Says("Revision "+c.args[0]+" was never deployed successfully."))
 		}
 		c.flags = []string{"--history-max", "0"} // or Helm deletes all but ten revisions
 		if to.ApplyMethod == "ssa" {
@@ -123,7 +124,7 @@ func (c *helmChange) rollBack(ctx context.Context) error {
 		}
 		c.replace(ctx, c.objects(now.Manifest), c.objects(to.Manifest))
 		c.hooks(ctx, to, "rollback")
-		c.says = append(c.says, "Manual changes to chart-managed fields will be overwritten.")
+		c.says = append(c.says, impact.Routine.Says("Manual changes to chart-managed fields will be overwritten."))
 		return nil
 	}
 	return fmt.Errorf("release %s has no earlier deployed revision: uninstall it, or select a revision in its history", c.row.release)
@@ -134,15 +135,15 @@ func (c *helmChange) uninstall(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.action, c.command, c.says = execactions.Helm.Uninstall, "uninstall", []string{"The release history will be deleted. This cannot be undone."}
+	c.action, c.command, c.says = execactions.Helm.Uninstall, "uninstall", impact.Loss.Each("The release history will be deleted. This cannot be undone.")
 	if c.history[0].Labels.Get("status") == "uninstalled" {
-		c.says = append(c.says, "The release is already uninstalled, so no objects will be deleted.")
+		c.says = append(c.says, impact.Info.Says("The release is already uninstalled, so no objects will be deleted."))
 		return nil
 	}
 	all := c.objects(now.Manifest)
 	c.noteReconcilers(ctx, all)
 	c.remove(ctx, "Also deletes: ", slices.DeleteFunc(slices.Clone(all), func(o chartObject) bool { return o.Kept }))
-	c.name("Kept (helm.sh/resource-policy): ", slices.DeleteFunc(all, func(o chartObject) bool {
+	c.name(impact.Info, "Kept (helm.sh/resource-policy): ", slices.DeleteFunc(all, func(o chartObject) bool {
 		return !o.Kept || slices.ContainsFunc(c.deleted, func(t actions.Target) bool { return t.Kind == "Namespace" && t.Name == o.Namespace })
 	}))
 	c.hooks(ctx, now, "delete")
@@ -153,18 +154,19 @@ func (c *helmChange) uninstall(ctx context.Context) error {
 const forceConflicts = "--force-conflicts"
 
 // ask returns the question, or why the user's rules do not allow the change. They apply to each object of the release.
-func (c *helmChange) ask() tea.Msg {
+func (c *helmChange) ask(ctx context.Context) tea.Msg {
 	env, r := c.env, c.row
 	program := views.Program{Env: []string{"HELM_DRIVER=" + strings.ToLower(r.in.Kind)}, Context: env.Cluster.Identity().Context, Background: true}
 	program.Argv = slices.Concat([]string{"helm", c.command}, c.flags, []string{"--kube-context", program.Context, "--namespace", r.Namespace, "--", r.release}, c.args)
 	c.deleted = append(c.deleted, c.loss.Claims()...)
-	says := slices.Concat(c.loss.Lines, c.says[:1], c.loss.Warnings(), c.says[1:], []string{"If you quit before helm finishes, the change is left partially applied and blocks helm upgrade."})
+	checked := c.loss.Impact(ctx)
+	says := slices.Concat(checked.Notes, c.says, impact.Routine.Each("If you quit before helm finishes, the change is left partially applied and blocks helm upgrade."))
 	var a actions.Action
 	remove, _ := registry.Lookup("objects.delete")
 	forbidden := func() string {
 		return cmp.Or(env.Runner.Forbidden(remove, c.deleted...), env.Runner.Forbidden(a, slices.Concat(c.deleted, c.applied)...))
 	}
-	a = c.action(execactions.Helm{Storage: r.in.GVR.Resource, Says: says, Destroys: len(c.loss.Lines) > 0, Argv: program.Argv, Run: func(ctx context.Context) error {
+	a = c.action(execactions.Helm{Storage: r.in.GVR.Resource, Says: says, Destroys: c.loss.MustName(), Argv: program.Argv, Run: func(ctx context.Context) error {
 		if why := forbidden(); why != "" {
 			return errors.New(why)
 		}
@@ -190,7 +192,7 @@ func (c *helmChange) ask() tea.Msg {
 	follow := func(string, actions.Outcome) tea.Cmd {
 		return env.FollowRollouts(slices.DeleteFunc(slices.Clone(c.applied), func(t actions.Target) bool { return !t.IsWorkload() })...)
 	}
-	return pane.ActMsg{Action: a, Targets: []actions.Target{c.release()}, Then: follow, Versions: c.loss.Versions}
+	return pane.ActMsg{Action: a, Targets: []actions.Target{c.release()}, Then: follow, Versions: c.loss.Versions, Workloads: checked.Workloads}
 }
 
 func (c *helmChange) release() actions.Target {

@@ -219,7 +219,7 @@ func TestHelmNamesWhatIsLost(t *testing.T) {
 		a := testviews.CarryOut(w.Catalog.Do(w.Pane, key)).(pane.ActMsg).Action
 		lines, err := a.Preview(t.Context(), nil, actions.Target{}, "")
 		for _, want := range all {
-			if got := strings.Join(lines, "\n"); err != nil || a.Risk != actions.Critical || !strings.Contains(got, want) {
+			if got := strings.Join(lines.Lines(), "\n"); err != nil || a.Risk != actions.Critical || !strings.Contains(got, want) {
 				t.Errorf("%s: risk %d, %v, want %q in\n%s", key, a.Risk, err, want, got)
 			}
 		}
@@ -275,7 +275,7 @@ func TestHelmNamesFlux(t *testing.T) {
 		a := testviews.CarryOut(w.Catalog.Do(w.Pane, key)).(pane.ActMsg).Action
 		lines, err := a.Preview(t.Context(), nil, actions.Target{}, "")
 
-		if got := strings.Join(lines, "\n"); err != nil || a.Risk != risk || strings.Count(got, "Flux (HelmRelease web)") != 1 {
+		if got := strings.Join(lines.Lines(), "\n"); err != nil || a.Risk != risk || strings.Count(got, "Flux (HelmRelease web)") != 1 {
 			t.Errorf("%s: risk %d, %v:\n%s", key, a.Risk, err, got)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"fathom/actions/loss"
 	"fathom/analysis/helm"
 	"fathom/cluster"
+	"fathom/internal/impact"
 	"fathom/views/kube"
 )
 
@@ -34,7 +35,7 @@ func (o chartObject) is(t actions.Target) bool {
 func (c *helmChange) objects(manifests string) (all []chartObject) {
 	found, invalid := helm.Objects(manifests)
 	for range invalid {
-		c.says = append(c.says, "A manifest is not valid YAML, so its objects cannot be listed.")
+		c.says = append(c.says, impact.Unchecked.Says("A manifest is not valid YAML, so its objects cannot be listed."))
 	}
 	for _, o := range found {
 		all = append(all, chartObject{c.target(o.Manifest), o})
@@ -60,7 +61,7 @@ func (c *helmChange) live(ctx context.Context, o chartObject) (*unstructured.Uns
 
 // remove notes that Helm deletes objects, and what is lost with them. begin begins the line that names them.
 func (c *helmChange) remove(ctx context.Context, begin string, objects []chartObject) {
-	c.name(begin, objects)
+	c.name(impact.Warning, begin, objects)
 	var deletions []loss.Change
 	for i, read := range c.readAll(ctx, objects) {
 		o := objects[i]
@@ -147,7 +148,7 @@ func (c *helmChange) replace(ctx context.Context, now, to []chartObject) {
 		}
 	}
 	c.remove(ctx, "Will be deleted (not in the target revision): ", gone)
-	c.name("Kept (helm.sh/resource-policy): ", kept)
+	c.name(impact.Info, "Kept (helm.sh/resource-policy): ", kept)
 }
 
 // hooks notes the hooks that run before and after an event. Helm deletes an object that is in the way of one (pkg/action/hooks.go).
@@ -167,12 +168,12 @@ func (c *helmChange) hooks(ctx context.Context, r *helm.Release, event string) {
 			replaced = append(replaced, o)
 		}
 	}
-	c.name("Chart hooks will run and may change or delete other objects: ", all)
+	c.name(impact.Warning, "Chart hooks will run and may change or delete other objects: ", all)
 	c.remove(ctx, "Deletes and recreates hook resources: ", replaced)
 }
 
 // name adds a line with objects to the question, if there are any.
-func (c *helmChange) name(begin string, objects []chartObject) {
+func (c *helmChange) name(level impact.Level, begin string, objects []chartObject) {
 	var names []string
 	for _, o := range objects {
 		if o.Namespace == c.row.Namespace {
@@ -181,6 +182,6 @@ func (c *helmChange) name(begin string, objects []chartObject) {
 		names = append(names, o.Kind+" "+kube.JoinWith(o.Namespace, "/", o.Name))
 	}
 	if len(names) > 0 {
-		c.says = append(c.says, begin+strings.Join(names, ", ")+".")
+		c.says = append(c.says, level.Says(begin+strings.Join(names, ", ")+"."))
 	}
 }

@@ -161,7 +161,7 @@ func (n *namespace) newPlan(ctx context.Context, name kinds.ObjectName) *plan {
 	}
 	if r.obeyAutoscaler(ctx); r.is.Desired() > mostPods {
 		n.Unchecked.Insert(fmt.Sprintf("more than %d pods of %s %s", mostPods, name.Kind, name.Name))
-		r.is.Spec.Replicas = new(mostPods)
+		r.is.Spec.Replicas, r.Unsure = new(mostPods), "too many pods to simulate"
 	}
 
 	return r

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"fathom/analysis/schedule"
+	"fathom/internal/figure"
 	"fathom/internal/ownership"
 	"fathom/watchers/kinds"
 )
@@ -121,6 +122,7 @@ func (r *plan) bind(ctx context.Context, pod *corev1.Pod, s slot) (why string) {
 	r.Unchecked.Insert(r.placer.Unjudged(judged)...)
 	if claim := r.placer.ContestedClaim(judged); claim != "" {
 		r.Unchecked.Insert("whether the pods of " + r.object.GetName() + " share a node, as ReadWriteOnce PVC " + claim + " requires")
+		r.Unsure = "ReadWriteOnce PVC " + claim + " attaches to only one node"
 	}
 
 	if pod.Spec.NodeName, why = r.placer.Choose(judged, s.node); why != "" && r.Doubt == "" {
@@ -130,6 +132,7 @@ func (r *plan) bind(ctx context.Context, pod *corev1.Pod, s slot) (why string) {
 }
 
 func (r *plan) reportRefusal(pod *corev1.Pod, message string) {
+	r.IsRefused = true
 	if r.of.Kind == "Pod" { // it has no controller to report that
 		r.setWaiting(pod, message)
 		put(r.after, pod)
@@ -178,7 +181,12 @@ func (r *plan) setRunning(pod, old *corev1.Pod) {
 	if old != nil && wasFailing && (old.Spec.NodeName != "" || !r.IsPlaced) {
 		pod.Status, pod.CreationTimestamp = old.Status, old.CreationTimestamp
 		r.Unchecked.Insert("whether the pods of " + r.object.GetName() + " become ready (none is now)")
+		r.Unsure = "none is ready now"
 		return
+	}
+
+	if unready := len(r.existing) - len(only(r.existing, ownership.IsReady)); unready > 0 && !wasFailing {
+		r.Unsure = cmp.Or(r.Unsure, figure.IsAre(unready, "pod")+" not ready now")
 	}
 
 	ip := anyIP

@@ -30,6 +30,9 @@ type Change struct {
 	// Orphans means that a deletion leaves the object's dependents.
 	Orphans bool
 	From    manifests.Position
+
+	// Displaces are the pods that have to leave a node. The projection leaves them alone.
+	Displaces []*corev1.Pod
 }
 
 // Object returns the new version or, of a deletion, the last.
@@ -102,15 +105,18 @@ type Options struct {
 
 // Rollout is what has become of a workload whose pods change.
 type Rollout struct {
-	Creates  bool // it asks for new pods
-	Replaces bool // all that remain are from a new template
-	IsStuck  bool
-	Lacks    bool // it is stuck on an object or key that its template names
-	Serving  int  // pods
-	Served   int  // before
-	IsPlaced bool // the scheduler was simulated
+	Creates   bool // it asks for new pods
+	Replaces  bool // all that remain are from a new template
+	IsStuck   bool
+	Lacks     bool // it is stuck on an object or key that its template names
+	IsRefused bool // it is stuck on admission
+	Serving   int  // pods
+	Served    int  // before
+	IsPlaced  bool // the scheduler was simulated
 	// Doubt says why it may not be stuck after all.
 	Doubt string
+	// Unsure says why Serving is only an assumption.
+	Unsure string
 }
 
 // Outcome is what the overlay does not show.

@@ -95,7 +95,9 @@ func (p *projector) readPlacer(ctx context.Context, plans []*plan) {
 	coverage.Record(ctx, only(ledger.Gaps(), coverage.Gap.Fails)...)
 
 	for _, r := range plans {
-		r.IsPlaced = false
+		if r.IsPlaced {
+			r.IsPlaced, r.Unsure = false, "scheduling was not checked"
+		}
 	}
 }
 
