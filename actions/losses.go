@@ -103,7 +103,8 @@ func (r *Runner) Losses(ctx context.Context, a Action, input string, targets ...
 	if forbidden, _ := r.restrictedClaims(claims); forbidden != "" {
 		lost = append(lost, "Some objects will be skipped. "+forbidden)
 	}
-	if p.Notes = append(p.Notes, impact.Loss.Each(lost...)...); unread > 0 {
+	p.Notes = append(p.Notes, impact.Loss.Each(lost...)...)
+	if unread > 0 {
 		text := fmt.Sprintf("Could not check for data loss on %d of the objects.", unread)
 		p.Notes = append(p.Notes, impact.Note{Level: impact.Loss, Text: text, IsTransient: true})
 	}

@@ -218,17 +218,20 @@ func spaced(rows []line) []line {
 	return []line{{}}
 }
 
-// workloadRows lays out the table. The names yield to the counts, and the remarks to the names.
+// workloadRows lays out the table. The counts are never cut. Long names yield to the remarks.
 func (d *dialog) workloadRows(width, calm int, g *theme.Glyphs) (lines []line) {
-	const gap, leastRemark = 2, 8
+	const gap, leastName, leastRemark = 2, 28, 8
 
 	rows := d.report().Rows(d.c.Targets[0].Namespace, calm)
-	nameWidth, courseWidth := 0, 0
+	nameWidth, courseWidth, remarkWidth := 0, 0, 0
 
 	for _, row := range rows {
 		nameWidth, courseWidth = max(nameWidth, safe.String(row.Name).Width()), max(courseWidth, safe.String(row.Course).Width())
+		remarkWidth = max(remarkWidth, safe.String(strings.Join(row.Remarks, ", ")).Width())
 	}
-	nameWidth = min(nameWidth, width-2-courseWidth-2*gap-leastRemark)
+
+	room := width - 2 - courseWidth - 2*gap
+	nameWidth = min(nameWidth, max(room-remarkWidth, leastName), room-leastRemark)
 
 	padded := func(text safe.Text, to int) safe.Text {
 		return safe.Concat(text, safe.String(strings.Repeat(" ", max(to-text.Width(), 0)+gap)))

@@ -20,7 +20,8 @@ func (m *Model) askWithoutUndo(d *dialog, outs []actions.Outcome) tea.Cmd {
 		m.Say(m.withContextName(outcomeToast(earlier), d.from))
 	}
 
-	if again.Input = &d.c.Value; len(again.Targets) < len(outs) { // the notes were about all targets
+	again.Input = &d.c.Value
+	if len(again.Targets) < len(outs) { // the notes were about all targets
 		again.Notes = nil
 	}
 	return m.confirm(d.from, again)

@@ -77,7 +77,8 @@ func (c *Catalog) preview(ctx context.Context, a pane.ActMsg, input string) (p p
 		p.add(about)
 	}
 
-	if cannot = slices.Compact(cannot); len(cannot) > mostPreviewed {
+	cannot = slices.Compact(cannot)
+	if len(cannot) > mostPreviewed {
 		cannot = append(cannot[:mostPreviewed], fmt.Sprintf("%d more objects cannot be changed.", len(cannot)-mostPreviewed))
 	}
 	if len(p.told) == 0 { // every action checks this again before it sends anything
@@ -91,7 +92,8 @@ func (c *Catalog) preview(ctx context.Context, a pane.ActMsg, input string) (p p
 	}
 
 	// Preflight has read the short names that rules use.
-	if mustName = cmp.Or(c.env.Runner.MustName(a.Action, a.Targets...), mustName); mustName != "" {
+	mustName = cmp.Or(c.env.Runner.MustName(a.Action, a.Targets...), mustName)
+	if mustName != "" {
 		p.byName = true
 		p.note(impact.Plan.Says("Your configuration requires typing the name: " + mustName))
 	}

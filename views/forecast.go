@@ -60,7 +60,8 @@ func (e *Env) forecasterOf(a pane.ActMsg, versions []actions.Versions, checked i
 		news := make(chan pane.Forecast, 2)
 
 		options := e.ForecastOptions()
-		if options.OnlyDisplaced = versions[0].IsDrain; !needsScheduler {
+		options.OnlyDisplaced = versions[0].IsDrain
+		if !needsScheduler {
 			options.Early = func(early *forecast.Result) { news <- pane.Forecast{Report: early.Complete(checked).Report()} }
 		}
 

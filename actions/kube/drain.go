@@ -92,7 +92,8 @@ func listDrain(ctx context.Context, c *cluster.Cluster, t actions.Target, _ stri
 
 func previewDrain(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) (impact.Notes, error) {
 	plan, refused := planDrain(ctx, c, t, "")
-	if plan == nil || len(plan.leaving) == 0 && refused != nil {
+	isPointless := plan != nil && len(plan.leaving) == 0 && refused != nil
+	if plan == nil || isPointless {
 		return nil, refused
 	}
 

@@ -160,7 +160,8 @@ func (s *Survey) describeToll(ctx context.Context, name ownership.Ref, budgets b
 
 	down := countServing(slices.Collect(maps.Values(t.atOnce)))
 	if t.evicted {
-		if down = budgets.mostEvicted(pods); down == 0 && countServing(pods) > 0 {
+		down = budgets.mostEvicted(pods)
+		if down == 0 && countServing(pods) > 0 {
 			w.Fate = impact.Blocked
 		}
 	}

@@ -3,6 +3,7 @@ package loss
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -91,7 +92,7 @@ func describeReplacement(pod *corev1.Pod) Result {
 		return Result{}
 	case owner.Kind == "StatefulSet":
 		return routine("The StatefulSet will re-create the pod with the same name.")
-	case ownership.IsFinished(pod) && (owner.Kind == "Job" || owner.Kind == "ReplicaSet"):
+	case ownership.IsFinished(pod) && slices.Contains([]string{"Job", "ReplicaSet"}, owner.Kind):
 		return info("The pod has finished; its logs will also be deleted.")
 	case owner.Kind == "Job":
 		return warning(fmt.Sprintf("Job %s will count this as a failure, and create a replacement unless it has reached its backoffLimit.", owner.Name))

@@ -76,7 +76,8 @@ func (l *Helm) Impact(ctx context.Context) impact.Impact {
 		found.Notes = append(found.Notes, impact.Warning.Says("Managed by "+name+", which may revert this: suspend it first, or change its source instead."))
 	}
 
-	if found.Notes = append(found.Notes, l.notes...); l.survey != nil {
+	found.Notes = append(found.Notes, l.notes...)
+	if l.survey != nil {
 		found.Add(l.survey.Workloads(ctx))
 	}
 	return found

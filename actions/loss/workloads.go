@@ -82,7 +82,8 @@ func (s *Survey) scaleDown(ctx context.Context, c Change, keep int) ending {
 
 	// In a rollout, a Deployment scales each of its ReplicaSets.
 	isRolling := numberAt(c.Before, 0, "status", "updatedReplicas") < numberAt(c.Before, 0, "status", "replicas")
-	ended.mayEndReady = kindOf(c.Target).isCustom() || kindOf(c.Target) == deploymentKind && isRolling
+	scalesProportionally := kindOf(c.Target) == deploymentKind && isRolling
+	ended.mayEndReady = kindOf(c.Target).isCustom() || scalesProportionally
 
 	return ended
 }

@@ -111,7 +111,8 @@ func (d *displaced) add(fate schedule.Fate, unmet string) {
 	defer func() { d.outlooks[workload] = o }()
 
 	setBack := func(setback, text string) {
-		if o.setback = setback; ownership.IsServing(fate.Pod) {
+		o.setback = setback
+		if ownership.IsServing(fate.Pod) {
 			o.ready--
 		}
 		d.notes = append(d.notes, impact.Warning.Each(text).About(workload)...)

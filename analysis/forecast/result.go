@@ -146,7 +146,8 @@ func (r *Result) AddGaps(gaps []coverage.Gap) {
 
 	for _, why := range sets.List(sets.KeySet(byReason)) {
 		what := "what depends on " + figure.Some(sets.List(sets.New(byReason[why]...)), 8) + " (" + why + ")"
-		if r.Unchecked = append(r.Unchecked, what); hasFailed[why] {
+		r.Unchecked = append(r.Unchecked, what)
+		if hasFailed[why] {
 			r.failed = append(r.failed, what)
 		}
 	}

@@ -139,7 +139,8 @@ func (all Notes) merged() (merged Notes) {
 		key, objects := wording{n.Level, n.Text}, n.Of
 
 		// Lines about a loss continue each other, so one that recurs has to stay where it is.
-		if _, isKnown := index[key]; !isKnown || n.Level == Loss && len(objects) == 0 {
+		staysApart := n.Level == Loss && len(objects) == 0
+		if _, isKnown := index[key]; !isKnown || staysApart {
 			n.Of, index[key] = nil, len(merged)
 			merged = append(merged, n)
 		}

@@ -143,7 +143,7 @@ func (w Workload) InFull() string {
 
 // describeWorkloads returns a note for each way in which workloads are harmed, so that the worst note is the verdict.
 func describeWorkloads(all []Workload) (notes Notes) {
-	say := func(level Level, format string, applies func(Workload) bool) {
+	say := func(level Level, unit, format string, applies func(Workload) bool) {
 		var names []string
 		for _, w := range all {
 			if applies(w) {
@@ -151,13 +151,16 @@ func describeWorkloads(all []Workload) (notes Notes) {
 			}
 		}
 
+		if len(names) > 2 { // the rows name them
+			names = []string{figure.Plural(len(names), unit)}
+		}
 		if len(names) > 0 {
-			notes = append(notes, Note{Level: level, Text: fmt.Sprintf(format, figure.Some(names, 2)), RepeatsRows: level != Critical})
+			notes = append(notes, Note{Level: level, Text: fmt.Sprintf(format, strings.Join(names, " and ")), RepeatsRows: level != Critical})
 		}
 	}
 
-	say(Critical, "Expect downtime: %s will have no ready pod.", func(w Workload) bool { return w.HasOutage() && !w.Fate.IsFinal() })
-	say(Critical, "Stops %s: no ready pod remains.", func(w Workload) bool { return w.HasOutage() && w.Fate.IsFinal() })
+	say(Critical, "workload", "Expect downtime: %s will have no ready pod.", func(w Workload) bool { return w.HasOutage() && !w.Fate.IsFinal() })
+	say(Critical, "workload", "Stops %s: no ready pod remains.", func(w Workload) bool { return w.HasOutage() && w.Fate.IsFinal() })
 
 	for _, w := range all {
 		if w.Budget.IsExceeded {
@@ -166,8 +169,8 @@ func describeWorkloads(all []Workload) (notes Notes) {
 		}
 	}
 
-	say(Warning, "Nothing will re-create %s: no controller.", func(w Workload) bool { return w.Fate == Lost })
-	say(Warning, "Interrupts %s before completion.", func(w Workload) bool { return w.IsBatch && w.Fate != Lost })
+	say(Warning, "pod", "Nothing will re-create %s: no controller.", func(w Workload) bool { return w.Fate == Lost })
+	say(Warning, "workload", "Interrupts %s before completion.", func(w Workload) bool { return w.IsBatch && w.Fate != Lost })
 
 	return notes
 }
