@@ -35,6 +35,8 @@ func setImage() actions.Action {
 				for _, w := range words {
 					if _, img, named := strings.Cut(w, "="); named {
 						w = img
+					} else if len(words) > 1 {
+						return errors.New("an image has no spaces; for several containers, use CONTAINER=IMAGE for each")
 					}
 					if !imageName.MatchString(w) {
 						return fmt.Errorf("invalid image %q: expected a reference such as registry.example.com/web:1.4", w)
