@@ -178,11 +178,11 @@ func put(t actions.Target, rev int64, value string) *pb.RequestOp {
 	return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte(t.Name), Value: []byte(value), IgnoreLease: rev != 0}}}
 }
 
-func leaseLine(kv *mvccpb.KeyValue) string {
+func leaseNote(kv *mvccpb.KeyValue) impact.Note {
 	if kv.Lease == 0 {
-		return "The key has no lease."
+		return impact.Routine.Says("The key has no lease.")
 	}
-	return fmt.Sprintf("The key keeps lease %x and will be deleted when the lease expires.", kv.Lease)
+	return impact.Plan.Says(fmt.Sprintf("The key keeps lease %x and will be deleted when the lease expires.", kv.Lease))
 }
 
 // beneath explains why it is dangerous to write to etcd behind the API server's back.
@@ -245,7 +245,8 @@ func previewEditKey(ctx context.Context, c *cluster.Cluster, t actions.Target, v
 	}
 	return append(impact.Notes{
 		impact.Plan.Says(fmt.Sprintf("The value of %s will be replaced: size %s before, %s after.", t, bytes(int64(len(kv.Value))), bytes(int64(len(value))))),
-		impact.Routine.Says(fmt.Sprintf("Your edit is based on revision %d. The key has been written %s. Saving will fail if the key changes in the meantime. %s", kv.ModRevision, times(kv.Version), leaseLine(kv))),
+		impact.Routine.Says(fmt.Sprintf("Your edit is based on revision %d. The key has been written %s. Saving will fail if the key changes in the meantime.", kv.ModRevision, times(kv.Version))),
+		leaseNote(kv),
 	}, beneath(c, t, false)...), nil
 }
 

@@ -76,7 +76,7 @@ func previewAddLearner(ctx context.Context, c *cluster.Cluster, t actions.Target
 	}
 	notes := impact.Notes{
 		impact.Plan.Says(fmt.Sprintf("%s will be added as a learner at %s: it replicates all data, but does not vote or count toward quorum.", name, strings.Join(urls, ", "))),
-		impact.Routine.Says("The start command is shown next: run it on the new host with an empty data directory. Promote the learner (p) once it has caught up."),
+		impact.Plan.Says("The start command is shown next: run it on the new host with an empty data directory. Promote the learner (p) once it has caught up."),
 		impact.Routine.Says("The leader first sends a snapshot, which adds disk and network load if the database is large."),
 	}
 	if s := q.scheme(); s != "" && !strings.HasPrefix(urls[0], s+"://") {
