@@ -361,6 +361,8 @@ func (d *dialog) wantedWidth(screen int) int {
 		return 132 // lines for copying should not be broken
 	case d.stage == ready && (hasList || d.isExpanded):
 		return 120
+	case d.stage == ready && len(d.prepared.Report.Workloads) > 1:
+		return min(max(screen-4, 76), 110)
 	default:
 		return min(max(screen-4, 76), 84)
 	}

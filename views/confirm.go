@@ -24,6 +24,7 @@ func (c *Catalog) Confirm(a pane.ActMsg) pane.Question {
 	var shown atomic.Pointer[cluster.Recognition] // the cluster that the question named
 	var told atomic.Pointer[[]previewed]          // what it said about the first targets
 	var drop atomic.Pointer[actions.UndoDrop]     // the undo records that it gave up
+	var counted atomic.Pointer[shownWorkloads]
 	var running atomic.Pointer[actions.Confirmation]
 	var stopped, byName atomic.Bool
 	q := pane.Question{
@@ -34,9 +35,15 @@ func (c *Catalog) Confirm(a pane.ActMsg) pane.Question {
 			told.Store(&previews)
 			shown.Store(which)
 			byName.Store(p.ByName)
+			counted.Store(&shownWorkloads{p.Report.Workloads, c.env.Now()})
 			return p
 		},
 		Run: func(input, override string) []actions.Outcome {
+			if harm := c.whatWorsened(a, input, counted.Load()); harm != "" {
+				message := "Nothing was sent: the ready pods have changed since the confirmation. " + harm
+				return []actions.Outcome{{Action: a.Action.ID, Target: a.Targets[0], Status: actions.Refused, Message: message}}
+			}
+
 			conf, err := c.env.Runner.Confirm(a.Action, input, a.Targets...)
 			if err != nil {
 				return []actions.Outcome{{Action: a.Action.ID, Target: a.Targets[0], Status: actions.Failed, Message: err.Error()}}

@@ -168,7 +168,9 @@ func (s *Survey) describeToll(ctx context.Context, name ownership.Ref, budgets b
 
 	w.Lowest = w.Now - down
 	for _, e := range t.others {
-		w.Lowest = max(min(w.Lowest, e.lowest(w.Now)), 0)
+		if lowest := max(e.lowest(w.Now), 0); lowest < w.Lowest {
+			w.Lowest, w.IsLowestUnsure = lowest, e.mayEndReady && e.spared > 0 && countServing(e.pods) < len(e.pods)
+		}
 	}
 	if w.Fate.IsFinal() || w.Fate == impact.Blocked {
 		w.After = w.Lowest

@@ -63,9 +63,12 @@ func (r *Result) completeWorkload(w *impact.Workload) {
 		o.doubt = "its pods were not read"
 	case o.isRelative: // a PDB stops the evictions when replacements are missing
 		o.ready = max(w.Now+o.ready, w.Lowest)
+	case w.Fate == impact.Replaced && o.ready < w.Now && o.setback == "": // the projection does not replace the pods of old revisions
+		o.doubt = cmp.Or(o.doubt, "its rollout is not complete")
 	}
 
-	if w.Setback, w.Doubt, w.After = o.setback, o.doubt, impact.Unknown; w.Doubt == "" {
+	w.Setback, w.Doubt, w.After = o.setback, o.doubt, impact.Unknown
+	if w.Doubt == "" {
 		w.After, w.Lowest = o.ready, min(w.Lowest, o.ready)
 	}
 }

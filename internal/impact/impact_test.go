@@ -25,7 +25,7 @@ func TestVerdictIsTheWorst(t *testing.T) {
 		"No problem found.": {Workloads: []Workload{calm}, Notes: Routine.Each("Always."), IsChecked: true},
 
 		"No problem found. Not checked: images.":                      {Notes: Limit.Each("Not checked: images."), IsChecked: true},
-		"Goes below PDB web, which allows 0 disruptions.":             {Workloads: []Workload{belowBudget}, IsChecked: true},
+		"Violates PDB web, which allows 0 disruptions.":               {Workloads: []Workload{belowBudget}, IsChecked: true},
 		"Expect downtime: Deployment shop/db will have no ready pod.": {Workloads: []Workload{calm, down}, Notes: Warning.Each("Reverted."), IsChecked: true},
 		"Stops Deployment shop/web: no ready pod remains.":            {Workloads: []Workload{deployment("web", Removed, 2, 0, 0)}},
 
@@ -94,6 +94,21 @@ func TestHarmedWorkloadsKeepTheirRows(t *testing.T) {
 
 		if strings.Join(got, "; ") != want {
 			t.Errorf("with %d calm rows: %q", calm, got)
+		}
+	}
+}
+
+func TestWorsened(t *testing.T) {
+	calm, down := deployment("web", Replaced, 3, 2, 3), deployment("web", Replaced, 1, 0, Unknown)
+	fewer, violating, unsure := deployment("web", Replaced, 2, 1, Unknown), calm, down
+	violating.Budget.IsExceeded, unsure.IsLowestUnsure = true, true
+
+	for i, c := range []struct {
+		before, now Workload
+		want        int
+	}{{calm, down, 1}, {calm, violating, 1}, {calm, fewer, 0}, {down, down, 0}, {down, calm, 0}, {calm, unsure, 0}} {
+		if got := Worsened([]Workload{c.before}, []Workload{c.now}); len(got) != c.want {
+			t.Errorf("case %d: got %v", i, got)
 		}
 	}
 }

@@ -59,6 +59,8 @@ type Workload struct {
 	Setback string
 	// Doubt says why After is unknown. It is empty while the forecast runs.
 	Doubt string
+	// IsLowestUnsure means that the controller chooses which pods end, and Lowest is only its worst choice.
+	IsLowestUnsure bool
 	// IsNewlyAbrupt means that the change itself makes rollouts stop all pods at once.
 	IsNewlyAbrupt bool
 }
@@ -71,14 +73,32 @@ type Budget struct {
 }
 
 // HasOutage reports whether it is left without a ready pod, at least for a while.
-func (w Workload) HasOutage() bool { return w.Now > 0 && w.Lowest == 0 && !w.IsBatch && w.Fate != Lost }
+func (w Workload) HasOutage() bool { return w.reachesZero() && !w.IsLowestUnsure }
+
+func (w Workload) reachesZero() bool {
+	return w.Now > 0 && w.Lowest == 0 && !w.IsBatch && w.Fate != Lost
+}
+
+// Worsened returns the workloads that have an outage or violate their PDB now, and did not before.
+func Worsened(before, now []Workload) []Workload {
+	was := map[Object]Workload{}
+	for _, w := range before {
+		was[w.Object] = w
+	}
+
+	return slices.DeleteFunc(slices.Clone(now), func(w Workload) bool {
+		isNewOutage := w.HasOutage() && !was[w.Object].HasOutage()
+		isNewViolation := w.Budget.IsExceeded && !was[w.Object].Budget.IsExceeded
+		return !isNewOutage && !isNewViolation
+	})
+}
 
 // Level is Routine if the workload keeps serving, and gets what was asked for.
 func (w Workload) Level() Level {
 	switch {
 	case w.HasOutage():
 		return Critical
-	case w.Fate == Lost, w.Fate == Blocked, w.IsBatch, w.Budget.IsExceeded, w.Setback != "":
+	case w.reachesZero(), w.Fate == Lost, w.Fate == Blocked, w.IsBatch, w.Budget.IsExceeded, w.Setback != "":
 		return Warning
 	case w.Doubt != "":
 		return Unchecked
@@ -162,10 +182,14 @@ func describeWorkloads(all []Workload) (notes Notes) {
 	say(Critical, "workload", "Expect downtime: %s will have no ready pod.", func(w Workload) bool { return w.HasOutage() && !w.Fate.IsFinal() })
 	say(Critical, "workload", "Stops %s: no ready pod remains.", func(w Workload) bool { return w.HasOutage() && w.Fate.IsFinal() })
 
+	say(Warning, "workload", "%s may have no ready pod for a while: the controller chooses which pods end.", func(w Workload) bool {
+		return w.reachesZero() && w.IsLowestUnsure
+	})
+
 	for _, w := range all {
 		if w.Budget.IsExceeded {
-			text := fmt.Sprintf("Goes below PDB %s, which allows %s.", w.Budget.Name, figure.Plural(w.Budget.Allowed, "disruption"))
-			notes = append(notes, Note{Level: Warning, Text: text, RepeatsRows: true})
+			text := fmt.Sprintf("Violates PDB %s, which allows %s.", w.Budget.Name, figure.Plural(w.Budget.Allowed, "disruption"))
+			notes = append(notes, Warning.Says(text))
 		}
 	}
 
