@@ -101,7 +101,10 @@ const AsksYes = "Type y to continue"
 func (x *Terminal) Answer(phrase string) {
 	x.t.Helper()
 	asks := "Type " + phrase + " to continue"
-	x.WaitUntil(asks, func(s string) bool { return strings.Contains(s, asks) && !strings.Contains(s, "Forecast: checking") })
+	x.WaitUntil(asks, func(s string) bool { return strings.Contains(s, asks) && !forecastRuns.MatchString(s) })
 	x.Line(phrase)
 	x.WaitUntil("the outcome", func(s string) bool { return !strings.Contains(s, asks) && !strings.Contains(s, "Esc: continue in the") })
 }
+
+// forecastRuns matches the verdict, or the hint of a confirmation that already has a finding.
+var forecastRuns = regexp.MustCompile(`Checking the effects|(details|options|retry)   checking`)
