@@ -126,6 +126,7 @@ var rules = slices.Concat(
 		{check: (*Survey).checkCascade, on: deletion},
 		{check: (*Survey).checkOrphans, on: deletion},
 		{check: (*Survey).checkEndpoints, on: deletion, resources: []string{"services"}},
+		{check: (*Survey).checkBudgetDeletion, on: deletion, resources: []string{"poddisruptionbudgets.policy"}},
 		{check: (*Survey).checkSecretValues, on: update, resources: []string{"secrets"}},
 	},
 	triggers,

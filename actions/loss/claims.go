@@ -100,16 +100,10 @@ func (s *Survey) lostWithSet(ctx context.Context, t actions.Target, o *unstructu
 			goes = append(goes, c)
 		}
 	}
-	return withReason(s.fates(ctx, goes), why)
-}
-
-// withReason adds why something is lost, if anything is.
-func withReason(lines []string, why string) []string {
-	if len(lines) == 0 {
+	if len(goes) == 0 {
 		return nil
 	}
-
-	return append(lines, why)
+	return append(s.fates(ctx, goes), why)
 }
 
 func reclaimPolicy(volume *unstructured.Unstructured) string {
@@ -127,7 +121,7 @@ func volumeTarget(name string) actions.Target {
 	return actions.Target{Kind: "PersistentVolume", Version: "v1", Resource: "persistentvolumes", Name: name}
 }
 
-// fates names claims that will be deleted, and says what becomes of their data, the worst first. Those without a volume are only noted.
+// fates names claims that will be deleted, and says what becomes of their data, the worst first.
 func (s *Survey) fates(ctx context.Context, claims []*corev1.PersistentVolumeClaim) (lines []string) {
 	const erased, unknown, kept, empty = 0, 1, 2, 3
 	volumes, fate := make([]actions.Target, len(claims)), make([]int, len(claims))
@@ -149,15 +143,11 @@ func (s *Survey) fates(ctx context.Context, claims []*corev1.PersistentVolumeCla
 			fate[i] = kept
 		}
 	})
-	for i, c := range claims {
-		if fate[i] == empty {
-			s.unbound = append(s.unbound, c.Name)
-		}
-	}
 	for which, format := range []string{
 		erased:  "%s will be permanently deleted with all data: %s.",
 		unknown: "%s will be deleted, and the data may be lost (the reclaim policy could not be read): %s.",
 		kept:    "%s will be deleted: %s. The data will be kept (reclaim policy Retain), but new pods will not use it.",
+		empty:   "%s will be deleted (not bound to a volume): %s.",
 	} {
 		var names []string
 		for i, c := range claims {

@@ -50,12 +50,33 @@ func (s *Survey) checkNodeDeletion(context.Context, Change) (Result, error) {
 }
 
 // checkEndpoints follows syncService in kubernetes pkg/controller/endpoint, which goes by the name and not by an owner.
-func (s *Survey) checkEndpoints(_ context.Context, c Change) (Result, error) {
-	if stringAt(c.Before, "spec", "type") == string(corev1.ServiceTypeExternalName) || selectorOf(c.Before) != "" {
+func (s *Survey) checkEndpoints(ctx context.Context, c Change) (Result, error) {
+	selector := selectorOf(c.Before)
+
+	switch {
+	case stringAt(c.Before, "spec", "type") == string(corev1.ServiceTypeExternalName), s.again:
 		return Result{}, nil
+	case selector == "":
+		return warning("The Service has no selector. Endpoints with its name will also be deleted, and undo cannot restore them."), nil
 	}
 
-	return warning("The Service has no selector. Endpoints with its name will also be deleted, and undo cannot restore them."), nil
+	pods, err := s.podsIn(ctx, selection{c.Target.Namespace, selector})
+	if err != nil {
+		return unchecked("for the Service's pods", err), nil
+	}
+	if ready := countServing(pods); ready > 0 {
+		return warning("The Service selects " + figure.Plural(ready, "ready pod") + ". Its DNS name will stop resolving."), nil
+	}
+
+	return Result{}, nil
+}
+
+func (s *Survey) checkBudgetDeletion(_ context.Context, c Change) (Result, error) {
+	if pods := numberAt(c.Before, 0, "status", "expectedPods"); pods > 0 {
+		return warning("The PDB will no longer protect " + figure.Plural(pods, "pod") + " from eviction."), nil
+	}
+
+	return Result{}, nil
 }
 
 // podOf returns the pod that a change is about, as it is before.

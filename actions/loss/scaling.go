@@ -69,8 +69,11 @@ func (s *Survey) describeRemovedClaims(ctx context.Context, namespace string, se
 		n, ofSet := ordinalOf(claim, set)
 		return !ofSet || !removed(n)
 	})
+	if len(deleted) == 0 {
+		return nil
+	}
 
-	return withReason(s.fates(ctx, deleted), why)
+	return append(s.fates(ctx, deleted), why)
 }
 
 // checkAdoption finds orphaned pods that a new StatefulSet adopts and then removes.
@@ -176,7 +179,7 @@ func (s *Survey) checkReplicas(ctx context.Context, c Change) (Result, error) {
 	}
 
 	if countsPods && want < have {
-		result.add(routine(figure.Plural(have-want, "pod") + " will be deleted."))
+		result.add(routine(figure.Plural(have-want, "pod") + " will be deleted" + nameRemovedPods(c, have, want) + "."))
 	}
 
 	autoscalers, err := s.autoscalersOf(ctx, c.Target)
@@ -210,4 +213,17 @@ func (s *Survey) checkOrdinals(ctx context.Context, c Change) (Result, error) {
 	}
 
 	return result, nil
+}
+
+func nameRemovedPods(c Change, have, want int) string {
+	if !isStatefulSet(c.Target) {
+		return ""
+	}
+
+	var names []string
+	for n := want; n < have; n++ {
+		names = append(names, fmt.Sprintf("%s-%d", c.Target.Name, numberAt(c.Before, 0, "spec", "ordinals", "start")+n))
+	}
+
+	return ": " + figure.Some(names, maxNamed)
 }

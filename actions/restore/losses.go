@@ -38,8 +38,6 @@ func (p *plan) deselectLosses(ctx context.Context) {
 		switch result, err := survey.Check(ctx, change); {
 		case result.LosesMoreThanValues():
 			it.deselect("would destroy data: " + strings.Join(result.Lost, " "))
-		case result.DeletesEmptyClaims:
-			it.deselect("would delete a PVC, which is not bound to a volume yet")
 		case err != nil:
 			it.deselect("could not check for data loss: " + cluster.Explain(err))
 		}

@@ -181,7 +181,7 @@ cases:
     says: |
       ! PVC data-db-1 is Terminating, and exists only as long as Pod db-1. After that:
       ! 1 PVC will be permanently deleted with all data: data-db-1.
-      . 1 pod will be deleted.
+      . 1 pod will be deleted: db-1.
       = StatefulSet shop/db: 2 → 1 ready, scaled down
   deleting the workload over a deleted PVC:
     world: db
@@ -314,10 +314,10 @@ cases:
     do: objects.label disks-
     marked: Node/n1
     says: |
-      ! the name
+      ! PVC shop/ledger is Terminating, and exists only as long as Pod store-1. After that:
+      ! 1 PVC will be deleted (not bound to a volume): ledger.
       Pods whose DaemonSet no longer selects the node will be deleted at once: shop/store-1.
       Local data will be lost: emptyDir buffer.
-      i PVC ledger is not bound to a volume, so deleting it loses no data.
       = DaemonSet shop/store: 2 → 1 ready, removed
   node label that nothing selects:
     world: daemon
@@ -496,6 +496,17 @@ cases:
     do: objects.delete
     marked: Service/web
     says: "! Its dependents will also be deleted, and undo cannot restore them: Secret key; Backup b."
+  Service with ready pods:
+    world: web
+    with: {Service/web: {spec: {selector: {app: web}}}}
+    do: objects.delete
+    marked: Service/web
+    says: "The Service selects 2 ready pods. Its DNS name will stop resolving."
+  PDB with pods:
+    with: {PodDisruptionBudget/web: {status: {expectedPods: 3}}}
+    do: objects.delete
+    marked: PodDisruptionBudget/web
+    says: "The PDB will no longer protect 3 pods from eviction."
   Service without a selector:
     with: {Service/legacy: {}}
     do: objects.delete

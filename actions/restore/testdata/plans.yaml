@@ -286,7 +286,7 @@ an autoscaler would scale down:
   live: [*scaled, {kind: PersistentVolumeClaim, metadata: {name: data-db-1}}]
   plan: |
     Restore: nothing is selected.
-    [ ] skip HorizontalPodAutoscaler shop/db: would delete a PVC, which is not bound to a volume yet
+    [ ] skip HorizontalPodAutoscaler shop/db: would destroy data: The autoscaler can scale StatefulSet shop/db down to 1. If it does: 1 PVC will be deleted (not bound to a volume): data-db-1. persistentVolumeClaimRetentionPolicy is set to whenScaled: Delete.
 
 a Helm release was installed anew:
   picked:
