@@ -18,6 +18,7 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/registry"
+	"fathom/internal/impact"
 	"fathom/internal/safe"
 	"fathom/internal/testutil/pty"
 	"fathom/keymap"
@@ -323,7 +324,7 @@ func (w *world) Confirm(a pane.ActMsg) pane.Question {
 	return pane.Question{ActMsg: a, Name: pod,
 		Prepare: func(string) pane.Prepared {
 			time.Sleep(30 * time.Millisecond)
-			return pane.Prepared{Preview: []string{"Pod " + pod + " will be deleted."}}
+			return pane.Prepared{Report: impact.Report{Notes: impact.Plan.Each("Pod " + pod + " will be deleted.")}}
 		},
 		Run: func(string, string) []actions.Outcome {
 			w.lock.Lock()
