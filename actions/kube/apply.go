@@ -41,6 +41,9 @@ const (
 
 // Apply makes objects be as they are in files, by server-side apply. Fields that are not in the files stay as they are.
 type Apply struct {
+	// Skipped names what the user may take to be among the files, and is not.
+	Skipped string
+
 	all []Applied
 
 	mu    sync.Mutex
@@ -186,6 +189,9 @@ func (p *Apply) preview(ctx context.Context, c *cluster.Cluster) (notes impact.N
 	var owned []string
 	same := 0
 	results := p.try(ctx, c)
+	if p.Skipped != "" {
+		notes = append(notes, impact.Info.Says("Not applied: "+p.Skipped+"."))
+	}
 	for i, o := range p.all {
 		e, err := results[i].packed, results[i].err
 		if o.repeated {

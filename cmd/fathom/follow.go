@@ -25,6 +25,7 @@ const (
 )
 
 type followFlags struct {
+	isRecursive            bool
 	out, selector, release string
 	files, images          []string
 	settle, timeout        time.Duration
@@ -51,7 +52,7 @@ deleted, 1 if one could not be read, and 4 after --timeout.`,
   # Follow a Helm release, as JSON lines
   fathom follow --release shop -n shop -o json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			wanted, err := o.parse(args, cmd.InOrStdin())
+			wanted, err := o.parse(cmd.Context(), args, cmd.InOrStdin())
 			if err != nil {
 				return err
 			}
@@ -65,6 +66,7 @@ deleted, 1 if one could not be read, and 4 after --timeout.`,
 	fl := cmd.Flags()
 	fl.VarP(selectorList{(*commaList)(&o.selector)}, "selector", "l", "follow the workloads and Jobs with these labels")
 	fl.StringArrayVarP(&o.files, "filename", "f", nil, "follow those in a file, a directory, or - for standard input")
+	fl.BoolVarP(&o.isRecursive, "recursive", "R", false, recursiveUsage)
 	fl.StringVar(&o.release, "release", "", "follow a Helm release and its workloads")
 	fl.StringArrayVar(&o.images, "image", nil, "first wait until the pod template has this image")
 	fl.DurationVar(&o.settle, "settle", rollout.DefaultSettle, "how long the updated pods have to be stable")

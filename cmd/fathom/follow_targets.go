@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strings"
 
@@ -16,6 +17,7 @@ import (
 	"fathom/internal/manifests"
 	"fathom/internal/mask"
 	"fathom/internal/private"
+	"fathom/internal/safe"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
@@ -28,7 +30,7 @@ type wantedTargets struct {
 	masker *mask.Exporter // it has learned the manifests
 }
 
-func (o followFlags) parse(args []string, stdin io.Reader) (wanted wantedTargets, err error) {
+func (o followFlags) parse(ctx context.Context, args []string, stdin io.Reader) (wanted wantedTargets, err error) {
 	_, badSelector := labels.Parse(o.selector)
 
 	switch {
@@ -51,34 +53,41 @@ func (o followFlags) parse(args []string, stdin io.Reader) (wanted wantedTargets
 
 	wanted.masker = mask.NewExporter(false)
 
-	for _, file := range o.files {
-		all, err := readManifests(file, stdin)
-		if err != nil {
-			return wanted, err
-		}
+	if len(o.files) == 0 {
+		return wanted, nil
+	}
 
-		for _, m := range all {
-			wanted.masker.Learn(m.Object.Object)
+	input, err := readManifests(ctx, manifests.Source{Paths: o.files, IsRecursive: o.isRecursive, Stdin: stdin})
+	if err != nil {
+		return wanted, err
+	}
+	if skipped := input.DescribeSkipped(); skipped != "" {
+		fmt.Fprintln(os.Stderr, safe.String("fathom: not followed: "+skipped))
+	}
 
-			if target, ok := rollout.TargetOf(m.Object, ""); ok && !m.IsHook() {
-				wanted.named = append(wanted.named, target)
-			}
+	for _, m := range input.Manifests {
+		wanted.masker.Learn(m.Object.Object)
+
+		if target, ok := rollout.TargetOf(m.Object, ""); ok && !m.IsHook() {
+			wanted.named = append(wanted.named, target)
 		}
 	}
 
 	return wanted, nil
 }
 
-func readManifests(path string, stdin io.Reader) ([]manifests.Manifest, error) {
-	if path == "-" {
-		return manifests.ReadStream("standard input", stdin)
+const recursiveUsage = "also read the subdirectories of -f"
+
+// readManifests expands ~, which the shell leaves in --filename=~/k8s.
+func readManifests(ctx context.Context, source manifests.Source) (_ manifests.Input, err error) {
+	source.Paths = slices.Clone(source.Paths)
+	for i, path := range source.Paths {
+		if source.Paths[i], err = private.Path(path); err != nil {
+			return manifests.Input{}, err
+		}
 	}
 
-	path, err := private.Path(path)
-	if err != nil {
-		return nil, err
-	}
-	return manifests.Read(path)
+	return source.Read(ctx)
 }
 
 // parseTargets reads kubectl's forms: TYPE/NAME..., TYPE NAME... and, with a selector, TYPE,TYPE.

@@ -33,7 +33,7 @@ func TestFollowArguments(t *testing.T) {
 		}
 
 		got := ""
-		wanted, err := o.parse(strings.Fields(line), strings.NewReader("---"+stream))
+		wanted, err := o.parse(t.Context(), strings.Fields(line), strings.NewReader("---"+stream))
 		for _, target := range wanted.named {
 			got += target.String() + ";"
 		}

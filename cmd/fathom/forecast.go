@@ -25,6 +25,7 @@ type forecastFlags struct {
 	out, failOn            string
 	files                  []string
 	deletes, failOnUnknown bool
+	isRecursive            bool
 	timeout                time.Duration
 }
 
@@ -49,7 +50,7 @@ the forecast could not run, or if a server error or timeout left it incomplete.`
   # Before kubectl delete
   fathom forecast --delete -f settings.yaml`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			files, err := o.read(f, cmd.InOrStdin())
+			files, err := o.read(cmd.Context(), f, cmd.InOrStdin())
 			if err != nil {
 				return err
 			}
@@ -62,6 +63,7 @@ the forecast could not run, or if a server error or timeout left it incomplete.`
 	outputFlag(cmd, &o.out, "text", "json", "markdown")
 	fl := cmd.Flags()
 	fl.StringArrayVarP(&o.files, "filename", "f", nil, "manifests in a file, a directory, or - for standard input")
+	fl.BoolVarP(&o.isRecursive, "recursive", "R", false, recursiveUsage)
 	fl.BoolVar(&o.deletes, "delete", false, "forecast the deletion of the objects")
 	fl.Var(oneOf{&o.failOn, severities}, "fail-on", "exit with code 3 on a finding of this severity or higher: info, warning, critical")
 	fl.BoolVar(&o.failOnUnknown, "fail-on-unknown", false, "exit with code 3 if a finding is unknown; with --fail-on, only from that severity")
@@ -72,7 +74,7 @@ the forecast could not run, or if a server error or timeout left it incomplete.`
 	return cmd
 }
 
-func (o forecastFlags) read(f *flags, stdin io.Reader) (all []manifests.Manifest, _ error) {
+func (o forecastFlags) read(ctx context.Context, f *flags, stdin io.Reader) ([]manifests.Manifest, error) {
 	switch {
 	case len(o.files) == 0:
 		return nil, usageError{errors.New("forecast requires -f, for example fathom forecast -f k8s/")}
@@ -80,15 +82,8 @@ func (o forecastFlags) read(f *flags, stdin io.Reader) (all []manifests.Manifest
 		return nil, usageError{errors.New("-f and --source cannot both read standard input")}
 	}
 
-	for _, file := range o.files {
-		found, err := readManifests(file, stdin)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, found...)
-	}
-
-	return all, nil
+	input, err := readManifests(ctx, manifests.Source{Paths: o.files, IsRecursive: o.isRecursive, Stdin: stdin})
+	return input.Manifests, err
 }
 
 func (o forecastFlags) run(ctx context.Context, f *flags, files []manifests.Manifest) error {

@@ -6,10 +6,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -40,82 +36,32 @@ func (p Position) String() string {
 type Manifest struct {
 	From   Position
 	Object *unstructured.Unstructured
+	// Template is the file of a chart from which Helm has rendered it, or "".
+	Template string
 }
 
 // IsHook reports whether Helm or Argo CD runs the object around a release, so that it need not exist afterwards.
 func (m Manifest) IsHook() bool {
-	notes := m.Object.GetAnnotations()
-	return notes["helm.sh/hook"] != "" || notes["argocd.argoproj.io/hook"] != ""
+	return m.IsHelmHook() || m.Object.GetAnnotations()["argocd.argoproj.io/hook"] != ""
 }
 
 // ErrNoName is for a manifest with generateName. Only a hook is read all the same.
 var ErrNoName = errors.New("an object with generateName cannot be applied: set metadata.name")
 
-// The limits for all files together.
-const (
-	maxBytes   = 16 << 20
-	maxObjects = 10_000
-)
-
-// Read returns the objects in a file, in the YAML and JSON files of a folder, or in what a pattern such as *.yaml matches.
-// An error names the file and the line.
-func Read(path string) (all []Manifest, err error) {
-	files, err := filesAt(path)
-	if err != nil {
-		return nil, err
-	}
-	left := maxBytes
-	for _, file := range files {
-		text, err := read(file, left+1)
-		if err != nil {
-			return nil, err
-		}
-		if left -= len(text); left < 0 {
-			return nil, fmt.Errorf("%s exceeds the limit of 16 MB: apply it in smaller batches", path)
-		}
-		if all, err = appendObjects(all, path, filepath.Base(file), text); err != nil {
-			return nil, err
-		}
-	}
-	switch {
-	case len(files) == 0:
-		return nil, fmt.Errorf("no .yaml, .yml or .json file in %s; subdirectories are not read", path)
-	case len(all) == 0:
-		return nil, fmt.Errorf("no objects in %s", path)
-	}
-	return all, nil
-}
-
-// ReadStream is [Read] for a pipe.
-func ReadStream(name string, r io.Reader) ([]Manifest, error) {
-	text, err := io.ReadAll(io.LimitReader(r, maxBytes+1))
-	if err != nil {
-		return nil, fmt.Errorf("reading %s: %w", name, err)
-	}
-	if len(text) > maxBytes {
-		return nil, fmt.Errorf("%s exceeds the limit of 16 MB", name)
-	}
-
-	all, err := appendObjects(nil, name, name, text)
-	if err == nil && len(all) == 0 {
-		err = fmt.Errorf("no objects in %s", name)
-	}
-
-	return all, err
-}
-
 // appendObjects adds those in the text of one file of a path.
 func appendObjects(all []Manifest, path, name string, text []byte) ([]Manifest, error) {
+	templates := templateFinder{rest: text}
+
 	for doc, err := range yamltext.Documents(text) {
 		var found []*unstructured.Unstructured
-		if err == nil {
+		if err == nil && !isPullReport(doc) {
 			found, err = objects(doc, text)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s, %w", name, err)
 		}
 		for _, o := range found {
-			all = append(all, Manifest{From: Position{name, doc.Line}, Object: o})
+			all = append(all, Manifest{From: Position{name, doc.Line}, Object: o, Template: templates.at(doc.Line)})
 		}
 		if len(all) > maxObjects {
 			return nil, fmt.Errorf("%s exceeds the limit of 10,000 objects: apply it in smaller batches", path)
@@ -123,51 +69,6 @@ func appendObjects(all []Manifest, path, name string, text []byte) ([]Manifest, 
 	}
 
 	return all, nil
-}
-
-// extensions are those of the files that kubectl reads in a directory.
-var extensions = []string{".json", ".yaml", ".yml"}
-
-// filesAt returns the files that a path stands for, in the order of their names.
-func filesAt(path string) (files []string, err error) {
-	paths := []string{path}
-	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		if strings.Contains(path, "://") {
-			return nil, errors.New("fathom does not download manifests: save the file first")
-		}
-		if paths, _ = filepath.Glob(path); paths == nil {
-			return nil, fmt.Errorf("no such file or directory: %s", path)
-		}
-	}
-	for _, p := range paths {
-		if info, err := os.Stat(p); err != nil || !info.IsDir() {
-			files = append(files, p)
-			continue
-		}
-		entries, err := os.ReadDir(p)
-		if err != nil {
-			return nil, err
-		}
-		for _, e := range entries {
-			if slices.Contains(extensions, filepath.Ext(e.Name())) && !e.IsDir() {
-				files = append(files, filepath.Join(p, e.Name()))
-			}
-		}
-	}
-	return files, nil
-}
-
-// read returns the first bytes of a file.
-func read(file string, most int) ([]byte, error) {
-	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() { // opening a pipe may wait for ever
-		return nil, fmt.Errorf("%s is not a regular file", file)
-	}
-	f, err := os.Open(file)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	return io.ReadAll(io.LimitReader(f, int64(most)))
 }
 
 // objects returns the object in a document of a text, or those in its list.

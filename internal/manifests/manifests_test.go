@@ -20,7 +20,9 @@ func TestRead(t *testing.T) {
 	write("a.yaml", "# only a comment\n---\n"+one+"---\n"+strings.Replace(one, "a}", "b}", 1))
 	write("b.json", "{\n\t\"apiVersion\": \"v1\", \"kind\": \"List\", \"items\": [{\"apiVersion\": \"v1\", \"kind\": \"Secret\", \"metadata\": {\"name\": \"c\"}}]}")
 	write("README", "nothing")
-	all, err := Read(dir)
+	read := func(path string) (Input, error) { return Source{Paths: []string{path}}.Read(t.Context()) }
+	in, err := read(dir)
+	all := in.Manifests
 	if err != nil || len(all) != 3 || all[1].Object.GetName() != "b" || all[1].From.String() != "a.yaml, line 7" || all[2].Object.GetKind() != "Secret" {
 		t.Errorf("%+v, %v", all, err)
 	}
@@ -40,7 +42,7 @@ func TestRead(t *testing.T) {
 		strings.Repeat(" ", maxBytes+1):                                                                 "limit of 16 MB",
 		"":                                                                                              "no objects in",
 	} {
-		if _, err := Read(write("x.yaml", text)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := read(write("x.yaml", text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.200q: %v, want %s", text, err, want)
 		}
 	}

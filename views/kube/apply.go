@@ -3,6 +3,7 @@ package kube
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	tea "charm.land/bubbletea/v2"
@@ -21,7 +22,8 @@ import (
 
 // applyFiles applies the objects in a file or a folder.
 func applyFiles(env *views.Env, namespace string, args []string) tea.Cmd {
-	path := strings.TrimPrefix(strings.Join(args, " "), "-f ") // kubectl's habit
+	words := slices.DeleteFunc(slices.Clone(args), func(word string) bool { return word == "-R" || word == "--recursive" })
+	path := strings.TrimPrefix(strings.Join(words, " "), "-f ") // kubectl's habit
 	switch {
 	case path == "":
 		return views.Toast("specify a file or directory, for example :apply web.yaml", true)
@@ -33,7 +35,7 @@ func applyFiles(env *views.Env, namespace string, args []string) tea.Cmd {
 		if err != nil {
 			return views.Failed(err)
 		}
-		found, err := manifests.Read(path)
+		input, err := manifests.Source{Paths: []string{path}, IsRecursive: len(words) < len(args)}.Read(ctx)
 		if err != nil {
 			return views.Failed(fmt.Errorf("nothing was applied: %w", err))
 		}
@@ -43,11 +45,12 @@ func applyFiles(env *views.Env, namespace string, args []string) tea.Cmd {
 		if err != nil {
 			return views.Failed(err)
 		}
-		all, err := kubeactions.Resolve(known, found, namespace)
+		all, err := kubeactions.Resolve(known, input.Manifests, namespace)
 		if err != nil {
 			return views.Failed(fmt.Errorf("nothing was applied: %w", err))
 		}
 		p := kubeactions.NewApply(all)
+		p.Skipped = input.DescribeSkipped()
 		return pane.ActMsg{Action: p.Action(), Targets: []actions.Target{p.Target(path)}, Detail: func(ctx context.Context, _ string) [][]draw.Span {
 			return appliedLines(ctx, p)
 		}}

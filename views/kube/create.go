@@ -34,7 +34,7 @@ import (
 func Commands() []views.Command {
 	return []views.Command{
 		{Name: "new", Help: "create an object in the editor: new KIND NAME", Needs: views.Objects | views.APIServer, Do: newObject, Resource: true},
-		{Name: "apply", Aliases: []string{"dir"}, Help: "apply manifests from a file or directory: apply PATH", Files: true, Needs: views.APIServer, Do: applyFiles},
+		{Name: "apply", Aliases: []string{"dir"}, Help: "apply manifests from a file or directory: apply [-R] PATH", Files: true, Needs: views.APIServer, Do: applyFiles},
 	}
 }
 
