@@ -13,7 +13,7 @@ import (
 // Resolve finds the resource and the namespace of each manifest. namespace is the selection for those that name none.
 func Resolve(known *cluster.Resources, files []manifests.Manifest, namespace string) (all []Applied, _ error) {
 	for _, m := range files {
-		t, err := targetIn(known, files, m, namespace)
+		t, err := TargetIn(known, files, m, namespace)
 		if m.Object.GetName() == "" {
 			err = manifests.ErrNoName
 		}
@@ -26,9 +26,9 @@ func Resolve(known *cluster.Resources, files []manifests.Manifest, namespace str
 	return all, nil
 }
 
-// targetIn returns the target for an object in a file. namespace is used if it names none. Its kind may be defined in the
+// TargetIn returns the target for an object in a file. namespace is used if it names none. Its kind may be defined in the
 // files.
-func targetIn(known *cluster.Resources, files []manifests.Manifest, m manifests.Manifest, namespace string) (actions.Target, error) {
+func TargetIn(known *cluster.Resources, files []manifests.Manifest, m manifests.Manifest, namespace string) (actions.Target, error) {
 	gvk := m.Object.GroupVersionKind()
 	var of cluster.Resource
 	if i := slices.IndexFunc(known.List, func(r cluster.Resource) bool { return r.Kind == gvk.Kind && r.Group == gvk.Group }); i >= 0 {
@@ -37,7 +37,7 @@ func targetIn(known *cluster.Resources, files []manifests.Manifest, m manifests.
 		of, ok = Defines(f.Object, gvk.Group, gvk.Kind)
 		return ok
 	}) {
-		return actions.Target{}, fmt.Errorf("no matches for kind %s in version %s", gvk.Kind, gvk.GroupVersion())
+		return actions.Target{}, fmt.Errorf("%w %s in version %s", manifests.ErrNoKind, gvk.Kind, gvk.GroupVersion())
 	}
 	t := actions.Target{Kind: gvk.Kind, Group: gvk.Group, Version: gvk.Version, Resource: of.Name, Name: m.Object.GetName()}
 	if of.Namespaced {

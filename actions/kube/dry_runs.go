@@ -1,18 +1,18 @@
 package kube
 
 import (
+	"cmp"
 	"context"
+	"net/http"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/rest"
 
 	"fathom/actions"
 	"fathom/cluster"
-	"fathom/internal/diff/edits"
+	"fathom/internal/applier"
 )
 
 // DryRuns asks the API server what it would store. Each request has dryRun=All, so none is journalled.
@@ -25,36 +25,34 @@ func TargetOf(gvr schema.GroupVersionResource, o *unstructured.Unstructured) act
 	}
 }
 
-// Create tries to create an object.
-func (d DryRuns) Create(ctx context.Context, gvr schema.GroupVersionResource, o *unstructured.Unstructured) (*unstructured.Unstructured, error) {
-	t := TargetOf(gvr, o)
+// Send tries the request that another tool would send.
+func (d DryRuns) Send(ctx context.Context, gvr schema.GroupVersionResource, r applier.Request) (*unstructured.Unstructured, error) {
+	api, err := actions.ObjectClient(d.Cluster)
+	if err != nil {
+		return nil, err
+	}
 
-	return send(ctx, d.Cluster, actions.DryRun(t, ""), o.Object, func(api rest.Interface) *rest.Request {
-		return api.Post().AbsPath(cluster.APIPath(gvr.GroupVersion())).NamespaceIfScoped(t.Namespace, t.Namespace != "").Resource(t.Resource)
-	})
+	t := TargetOf(gvr, r.Manifest)
+	request := api.Verb(r.Method).SetHeader("Content-Type", cmp.Or(string(r.PatchType), runtime.ContentTypeJSON))
+	request = request.AbsPath(cluster.APIPath(gvr.GroupVersion())).NamespaceIfScoped(t.Namespace, t.Namespace != "").Resource(t.Resource)
+
+	if r.Method != http.MethodPost {
+		request = request.Name(t.Name)
+	}
+	if r.Manager != "" {
+		request = request.Param("fieldManager", r.Manager)
+	}
+	if r.Force {
+		request = request.Param("force", "true")
+	}
+	if r.IsStrict {
+		request = request.Param("fieldValidation", "Strict")
+	}
+
+	return actions.Send(ctx, actions.Write(request, actions.DryRun(t, "")).Body(r.Body))
 }
 
-// Patch tries to take an object from one version to another.
-func (d DryRuns) Patch(ctx context.Context, gvr schema.GroupVersionResource, from, to *unstructured.Unstructured) (*unstructured.Unstructured, error) {
-	t := TargetOf(gvr, from)
-
-	return send(ctx, d.Cluster, actions.DryRun(t, ""), edits.Patch(from.Object, to.Object), func(api rest.Interface) *rest.Request {
-		return api.Patch(types.MergePatchType).AbsPath(t.Path("")...)
-	})
-}
-
-// Apply tries a server-side apply that overrides conflicts.
-func (d DryRuns) Apply(
-	ctx context.Context, gvr schema.GroupVersionResource, o *unstructured.Unstructured, manager string,
-) (*unstructured.Unstructured, error) {
-	t := TargetOf(gvr, o)
-
-	return send(ctx, d.Cluster, actions.DryRun(t, ""), o.Object, func(api rest.Interface) *rest.Request {
-		return api.Patch(types.ApplyPatchType).AbsPath(t.Path("")...).Param("fieldManager", manager).Param("force", "true")
-	})
-}
-
-// CreatePod is Create for a typed pod.
+// CreatePod tries to create a pod.
 func (d DryRuns) CreatePod(ctx context.Context, pod *corev1.Pod) (*corev1.Pod, error) {
 	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(pod)
 	if err != nil {
@@ -64,7 +62,12 @@ func (d DryRuns) CreatePod(ctx context.Context, pod *corev1.Pod) (*corev1.Pod, e
 	o := &unstructured.Unstructured{Object: fields}
 	o.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("Pod"))
 
-	if o, err = d.Create(ctx, corev1.SchemeGroupVersion.WithResource("pods"), o); err != nil {
+	request := applier.Request{Object: applier.Object{Manifest: o}, Method: http.MethodPost, IsStrict: true}
+	if request.Body, err = o.MarshalJSON(); err != nil {
+		return nil, err
+	}
+
+	if o, err = d.Send(ctx, corev1.SchemeGroupVersion.WithResource("pods"), request); err != nil {
 		return nil, err
 	}
 	return actions.Typed[corev1.Pod](o)

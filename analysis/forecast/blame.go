@@ -6,34 +6,13 @@ import (
 	"strings"
 	"unicode"
 
-	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-
 	"fathom/analysis/diagnosis"
 	"fathom/internal/diff/edits"
 	"fathom/internal/manifests"
 )
 
-// editsOf leaves out the status and bookkeeping. It returns nil for a creation or a deletion.
-func editsOf(c Change) []edits.Edit {
-	if c.Before == nil || c.After == nil {
-		return nil
-	}
-
-	bare := func(o *unstructured.Unstructured) *unstructured.Unstructured {
-		o = o.DeepCopy()
-		manifests.StripMeta(o)
-		delete(o.Object, "status")
-		for _, key := range []string{corev1.LastAppliedConfigAnnotation, "deployment.kubernetes.io/revision", appsv1.DeprecatedTemplateGeneration} {
-			_ = unstructured.SetNestedField(o.Object, "", "metadata", "annotations", key) // fails only for a null
-		}
-
-		return o
-	}
-
-	return edits.Between(bare(c.Before).Object, bare(c.After).Object)
-}
+// editsOf returns nil for a creation or a deletion.
+func editsOf(c Change) []edits.Edit { return manifests.Edits(c.Before, c.After) }
 
 // fieldsBehind are parts of the fields that can lead to a cause.
 var fieldsBehind = map[string][]string{
@@ -88,7 +67,7 @@ func (c *comparer) closeness(change Change, check diagnosis.Check) int {
 	switch {
 	case name == check.Culprit:
 		return 7
-	case name == check.Object:
+	case name == check.Object, name == c.makers[check.Object]:
 		return 6
 	case slices.Contains(check.Affects, name), slices.Contains(c.before.reliesOn[check.Object], name):
 		return 5

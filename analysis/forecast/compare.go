@@ -69,14 +69,15 @@ type comparer struct {
 	changes       []Change
 	edits         [][]edits.Edit // of each change
 	rollouts      map[kinds.ObjectName]projection.Rollout
+	makers        map[kinds.ObjectName]kinds.ObjectName
 	before, after checks
 	supplierOf    func(kinds.ObjectName) string
 }
 
 func newComparer(
-	changes []Change, rollouts map[kinds.ObjectName]projection.Rollout, after, before []diagnosis.Check, supplierOf func(kinds.ObjectName) string,
+	changes []Change, outcome projection.Outcome, after, before []diagnosis.Check, supplierOf func(kinds.ObjectName) string,
 ) *comparer {
-	c := &comparer{changes: changes, rollouts: rollouts, before: indexChecks(before), after: indexChecks(after), supplierOf: supplierOf}
+	c := &comparer{changes: changes, rollouts: outcome.Rollouts, makers: outcome.Makers, before: indexChecks(before), after: indexChecks(after), supplierOf: supplierOf}
 	for _, change := range changes {
 		c.edits = append(c.edits, editsOf(change))
 	}
@@ -88,6 +89,15 @@ func (c *comparer) newFindings() (all []Finding) {
 	for _, check := range c.after.failed {
 		if c.isNew(check) {
 			all = append(all, c.findingOf(check))
+		}
+	}
+
+	for _, change := range c.changes {
+		if why := c.rollouts[change.Name()].Stall; why != "" {
+			all = append(all, Finding{
+				Category: Fault, Severity: finding.Warning, When: DuringRollout, Object: change.Name(), Cause: "rollout stalls", Why: why,
+				Blame: BlameFor(change, ""),
+			})
 		}
 	}
 

@@ -102,7 +102,7 @@ func effective(changes []Change) (all []Change) {
 	for _, c := range changes {
 		c.Before, c.After = manifests.WithDefaults(c.Before), manifests.WithDefaults(c.After)
 
-		if (c.Before == nil) != (c.After == nil) || len(editsOf(c)) > 0 {
+		if (c.Before == nil) != (c.After == nil) || c.IsRecreated || len(editsOf(c)) > 0 {
 			all = append(all, c)
 		}
 	}
@@ -166,7 +166,7 @@ func (f *forecaster) forecast(ctx context.Context, depth projection.Options) *Re
 	depth.Secrets, depth.IsSupplied = f.comparison.Secrets, func(name kinds.ObjectName) bool { return supplier(name) != "" }
 
 	outcome := projection.Project(ctx, f.before, after, f.changes, depth)
-	c := newComparer(f.changes, outcome.Rollouts, f.check(ctx, after), f.checksBefore(), supplier)
+	c := newComparer(f.changes, outcome, f.check(ctx, after), f.checksBefore(), supplier)
 
 	result := &Result{Changed: len(f.changes), Findings: c.newFindings(), Resolved: c.resolvedFindings()}
 	result.Findings = append(result.Findings, f.findUsers(ctx, after, outcome.Rollouts, result)...)
@@ -179,7 +179,7 @@ func (f *forecaster) forecast(ctx context.Context, depth projection.Options) *Re
 	ofProjection := sets.List(outcome.Unchecked)
 	slices.Reverse(ofProjection) // scheduling before admission
 
-	result.Unchecked, result.Limits = append(ofProjection, f.scope().unchecked...), sets.List(sets.New(f.beyondRules()...))
+	result.Unchecked, result.Limits = append(ofProjection, f.scope().unchecked...), append(sets.List(sets.New(f.beyondRules()...)), sets.List(outcome.Limits)...)
 	result.Sort()
 
 	return result

@@ -1,7 +1,10 @@
 package forecast
 
 import (
+	"cmp"
 	"context"
+	"encoding/base64"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -16,10 +19,15 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/analysis/diagnosis"
+	"fathom/internal/applier"
+	"fathom/internal/manifests"
+	"fathom/watchers"
+	"fathom/watchers/kinds"
 )
 
 // TestCases plays the files in testdata on shop.yaml. A case has the sections "present" (merged into the cluster), "deny"
-// (kinds), "pending" (a pod), "apply" or "delete", and ends with "want: NAME". FATHOM_UPDATE=1 writes that; then read the difference.
+// (kinds), "pending" (a pod), "record" (of the Helm release shop), "flags", "base", "apply" or "delete", and ends
+// with "want: NAME". FATHOM_UPDATE=1 writes that; then read the difference.
 func TestCases(t *testing.T) {
 	files, _ := filepath.Glob("testdata/*.txtar")
 	if len(files) == 0 {
@@ -51,34 +59,103 @@ func TestCases(t *testing.T) {
 }
 
 func play(t *testing.T, sections map[string]string) string {
-	hub := newShop(t, sections["present"], strings.Fields(sections["deny"]), sections["pending"])
+	hub := newShop(t, sections["present"]+recordOf(t, sections), strings.Fields(sections["deny"]), sections["pending"])
 
-	var wanted []Change
-	for _, o := range parse(t, sections["apply"]+sections["delete"]) {
-		wanted = append(wanted, Change{Of: resourceOf(o.GroupVersionKind()), After: o})
+	plan, err := proposerFor(t, hub, sections).Propose(t.Context(), read(t, sections["apply"]+sections["delete"]))
+	must(t, err)
+
+	result, err := Run(t.Context(), hub, plan.Applied, Options{ReadsSecrets: true})
+	must(t, err)
+
+	intended := result
+	if plan.IsRejected {
+		intended, err = Run(t.Context(), hub, plan.Intended, Options{ReadsSecrets: true})
+		must(t, err)
 	}
-
-	proposer := &Proposer{Hub: hub, Deletes: sections["delete"] != "", ReadsSecrets: true}
-	changes, err := proposer.Propose(t.Context(), wanted)
-	must(t, err)
-
-	result, err := Run(t.Context(), hub, changes, Options{ReadsSecrets: true})
-	must(t, err)
+	plan.AddTo(result, intended)
 
 	var out strings.Builder
 	fmt.Fprintln(&out, result.Changed, "changed")
 
-	for _, f := range append(result.Findings, proposer.resets...) {
-		fmt.Fprintf(&out, "%s %s, %s: %s <- %s\n  %s\n", f.Severity, f.Category, f.When, diagnosis.Describe(f.Object), f.Blame, f.Sentences())
+	for _, f := range result.Findings {
+		fmt.Fprintf(&out, "%s %s, %s: %s <- %s\n  %s\n", f.Severity, f.Category, strings.TrimSpace(string(f.When)+" "+string(f.Stage)), diagnosis.Describe(f.Object), f.Blame, f.Sentences())
 	}
 	for _, f := range result.Resolved {
 		fmt.Fprintf(&out, "resolved: %s: %s\n", diagnosis.Describe(f.Object), f.Why)
+	}
+	if _, hasFlags := sections["flags"]; hasFlags {
+		for _, c := range plan.Applied {
+			fmt.Fprintln(&out, "applied:", blameOn(c, ""))
+		}
+		for _, what := range plan.unchecked {
+			if !strings.HasPrefix(what, "validation and admission") {
+				fmt.Fprintln(&out, "not checked:", what)
+			}
+		}
 	}
 	if sections["deny"] != "" {
 		fmt.Fprintln(&out, "not checked: "+strings.Join(append(result.Unchecked, result.Limits...), "\nnot checked: "))
 	}
 
 	return out.String() + "\n"
+}
+
+func proposerFor(t *testing.T, hub *watchers.Hub, sections map[string]string) *Proposer {
+	p := &Proposer{Hub: hub, Deletes: sections["delete"] != "", ReadsSecrets: true, NoDryRuns: "no API server"}
+	p.Hints.Release.Namespace = "shop"
+
+	p.Locate = func(m manifests.Manifest) (kinds.Resource, string, error) {
+		switch of := resourceOf(m.Object.GroupVersionKind()); {
+		case of.Kind == "Undefined":
+			return of, "", manifests.ErrNoKind
+		case of.Namespaced:
+			return of, cmp.Or(m.Object.GetNamespace(), "shop"), nil
+		default:
+			return of, "", nil
+		}
+	}
+
+	for flag := range strings.FieldsSeq(sections["flags"]) {
+		switch name, value, _ := strings.Cut(flag, "="); name {
+		case "--applier":
+			p.Hints.Name = applier.Name(value)
+		case "--release":
+			p.Hints.Release.Name = value
+		default:
+			p.Hints.Flags = append(p.Hints.Flags, flag)
+		}
+	}
+	if base, has := sections["base"]; has {
+		p.Base = &manifests.Input{Manifests: read(t, base)}
+	}
+
+	return p
+}
+
+// recordOf returns the Secret in which Helm keeps the manifests of a section.
+func recordOf(t *testing.T, sections map[string]string) string {
+	manifest, has := sections["record"]
+	if !has {
+		return ""
+	}
+
+	method := "csa"
+	if strings.Contains(sections["present"], "operation: Apply") {
+		method = "ssa"
+	}
+
+	record, err := json.Marshal(map[string]string{"manifest": manifest, "apply_method": method})
+	must(t, err)
+
+	return fmt.Sprintf("---\n{apiVersion: v1, kind: Secret, metadata: {name: sh.helm.release.v1.shop.v1, labels: {status: deployed}}, stringData: {release: %q}}\n",
+		base64.StdEncoding.EncodeToString(record))
+}
+
+func read(t *testing.T, text string) []manifests.Manifest {
+	found, err := manifests.ReadStream("case", strings.NewReader(text))
+	must(t, err)
+
+	return found
 }
 
 func must(t *testing.T, err error) {
@@ -89,16 +166,6 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// brokenServer fails every dry run of a new object.
-type brokenServer struct {
-	DryRunner
-	err error
-}
-
-func (s brokenServer) Create(context.Context, schema.GroupVersionResource, *unstructured.Unstructured) (*unstructured.Unstructured, error) {
-	return nil, s.err
-}
-
 func TestDryRunErrors(t *testing.T) {
 	byProxy := &apierrors.StatusError{ErrStatus: metav1.Status{Code: 403, Reason: metav1.StatusReasonForbidden, Message: "access denied"}}
 
@@ -107,14 +174,16 @@ func TestDryRunErrors(t *testing.T) {
 		apierrors.NewServiceUnavailable("down"): "0 rejected, incomplete: true",
 		apierrors.NewForbidden(schema.GroupResource{Resource: "configmaps"}, "new", errors.New("exceeded quota")): "1 rejected, incomplete: false",
 	} {
-		o := parse(t, "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: new}")[0]
-		p := &Proposer{Hub: newShop(t, "", nil, ""), DryRuns: brokenServer{err: err}}
+		p := proposerFor(t, newShop(t, "", nil, ""), nil)
+		p.DryRun = func(context.Context, schema.GroupVersionResource, applier.Request) (*unstructured.Unstructured, error) {
+			return nil, err
+		}
 
-		_, failed := p.Propose(t.Context(), []Change{{Of: resourceOf(o.GroupVersionKind()), After: o}})
+		plan, failed := p.Propose(t.Context(), read(t, "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: new}"))
 		must(t, failed)
 
 		var result Result
-		p.AddTo(&result)
+		plan.AddTo(&result, &Result{})
 
 		if got := fmt.Sprintf("%d rejected, incomplete: %t", len(result.Findings), result.IsIncomplete); got != want {
 			t.Errorf("%v: %s, want %s", err, got, want)

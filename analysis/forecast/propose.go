@@ -11,154 +11,200 @@ import (
 	"sync/atomic"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/sets"
 
-	"fathom/analysis/forecast/internal/projection"
 	"fathom/analysis/helm"
-	"fathom/cluster"
+	"fathom/internal/applier"
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/internal/finding"
 	"fathom/internal/manifests"
-	"fathom/internal/mask"
 	"fathom/internal/memo"
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
 
-// DryRunner asks an API server what it would store.
-type DryRunner interface {
-	Create(ctx context.Context, gvr schema.GroupVersionResource, o *unstructured.Unstructured) (*unstructured.Unstructured, error)
-	Patch(ctx context.Context, gvr schema.GroupVersionResource, from, to *unstructured.Unstructured) (*unstructured.Unstructured, error)
-	Apply(ctx context.Context, gvr schema.GroupVersionResource, o *unstructured.Unstructured, manager string) (*unstructured.Unstructured, error)
-}
-
-// Proposer turns manifests into changes. Use it once.
+// Proposer finds out what a tool would do with some manifests. Use it once.
 type Proposer struct {
-	Hub     *watchers.Hub
+	Hub *watchers.Hub
+	// Locate returns the resource of a manifest, and its namespace if it has one. It may fail with [manifests.ErrNoKind].
+	Locate func(manifests.Manifest) (_ kinds.Resource, namespace string, _ error)
+
 	Deletes bool
-	// DryRuns is nil if there can be none. NoDryRuns then says why.
-	DryRuns   DryRunner
+	Hints   applier.Hints
+	// Base is the previous rendering. It is nil if there is none.
+	Base *manifests.Input
+
+	// DryRun sends a request as a dry run. It is nil if there can be none, and NoDryRuns then says why.
+	DryRun    func(context.Context, schema.GroupVersionResource, applier.Request) (*unstructured.Unstructured, error)
 	NoDryRuns string
-	// ReadsSecrets allows to read the Secrets that change, and Helm's records.
+	// IsServerNewer reports whether the API server may know fields that fathom does not. It may be nil.
+	IsServerNewer func() bool
+	// ReadsSecrets allows to read the Secrets that change, and the record of a Helm release that the user has not named.
 	ReadsSecrets bool
 
-	wanted    []Change
+	all     []*proposal
+	tools   []applier.Tool
+	release release
+	missing sets.Set[string] // namespaces
+	served  memo.Map[schema.GroupVersionResource, bool]
+
 	hasFailed atomic.Bool // a dry run
-	releases  memo.Map[kinds.ObjectName, []helm.Object]
-
 	mu        sync.Mutex
-	leftOut   []Finding
-	resets    []Finding
-	unchecked map[string][]string // the objects for each format
+	unchecked map[string][]string // the objects for each text
 }
 
-// Propose takes each manifest as the After of a change. It leaves out what the API server rejects, and what cannot be compared.
-func (p *Proposer) Propose(ctx context.Context, wanted []Change) ([]Change, error) {
-	p.wanted, p.unchecked = wanted, map[string][]string{}
+// proposal is one manifest on its way to a change.
+type proposal struct {
+	// Change has what the manifest asks for as its After, even if that is rejected.
+	Change
+	object applier.Object
+	name   kinds.ObjectName
 
-	type proposal struct {
-		Change
-		err error
+	isUnknownKind bool
+	isUnread      bool
+	isChanged     bool
+	rejections    []rejection
+	// dependsOnTool says which other tool would store something else.
+	dependsOnTool string
+
+	err error
+}
+
+// Propose takes the manifests in the order in which the tool gets them. It skips hooks.
+func (p *Proposer) Propose(ctx context.Context, files []manifests.Manifest) (_ *Plan, err error) {
+	p.unchecked = map[string][]string{}
+	if p.all, err = p.locateAll(slices.DeleteFunc(slices.Clone(files), manifests.Manifest.IsHook)); err != nil {
+		return nil, err
 	}
 
-	var all []*proposal
-	for _, c := range wanted {
-		all = append(all, &proposal{Change: c})
+	plan := &Plan{Objects: len(p.all)}
+	if p.Deletes {
+		err = p.each(ctx, p.all, p.readToDelete)
+	} else {
+		err = p.apply(ctx, files, plan)
 	}
-	run.Each(ctx, p.Hub.Group(), p.Hub.ListsAtOnce(), all, func(one *proposal) { one.Change, one.err = p.propose(ctx, one.Change) })
+	if err != nil {
+		return nil, err
+	}
 
+	p.complete(ctx, plan)
+	return plan, context.Cause(ctx)
+}
+
+func (p *Proposer) apply(ctx context.Context, files []manifests.Manifest, plan *Plan) error {
+	if err := p.each(ctx, p.all, p.readToApply); err != nil {
+		return err
+	}
+
+	p.Hints.IsRendered = slices.ContainsFunc(files, manifests.Manifest.IsRendered)
+	p.chooseTools(ctx)
+	plan.Tools = p.tools
+
+	earlier, err := p.recall()
+	if err != nil {
+		return err
+	}
+
+	p.findMissingNamespaces(ctx)
+	if err := p.each(ctx, p.all, p.attempt); err != nil {
+		return err
+	}
+
+	plan.dropped, err = p.findDropped(ctx, earlier, files, plan)
+	return err
+}
+
+func (p *Proposer) each(ctx context.Context, all []*proposal, do func(context.Context, *proposal) error) error {
+	run.Each(ctx, p.Hub.Group(), p.Hub.ListsAtOnce(), all, func(one *proposal) { one.err = do(ctx, one) })
 	if ctx.Err() != nil {
-		return nil, context.Cause(ctx)
+		return context.Cause(ctx)
 	}
 
-	var changes []Change
-	for i, one := range all {
+	for _, one := range all {
 		if one.err != nil {
-			return nil, fmt.Errorf("%s: %w", one.From, one.err)
+			return fmt.Errorf("%s: %w", one.From, one.err)
 		}
-		changes = append(changes, one.Change)
-		p.noteReset(one.Change, wanted[i].After)
 	}
 
-	return effective(changes), nil
+	return nil
 }
 
-// noteReset tells a scale-down that nobody has written from one that is meant.
-func (p *Proposer) noteReset(c Change, manifest *unstructured.Unstructured) {
-	if c.Before == nil || c.After == nil {
-		return
+// locateAll keeps the last of the manifests for one object.
+func (p *Proposer) locateAll(files []manifests.Manifest) (all []*proposal, _ error) {
+	at := map[kinds.ObjectName]int{}
+
+	for _, m := range files {
+		one, err := p.locate(m)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", m.From, err)
+		}
+
+		if i, isRepeated := at[one.name]; isRepeated {
+			all[i] = one
+		} else {
+			at[one.name], all = len(all), append(all, one)
+		}
 	}
 
-	_, isWritten, _ := unstructured.NestedInt64(manifest.Object, "spec", "replicas")
-	was, _, _ := unstructured.NestedInt64(c.Before.Object, "spec", "replicas")
-	is, isSet, _ := unstructured.NestedInt64(manifests.WithDefaults(c.After).Object, "spec", "replicas")
-
-	if !isWritten && isSet && is < was {
-		p.resets = append(p.resets, Finding{
-			Category: Reset, Severity: finding.Warning, When: Now, Object: c.Name(), Cause: "replicas reset", Blame: blameOn(c, "spec.replicas"),
-			Why: fmt.Sprintf("The manifest drops spec.replicas, which falls from %d to its default of %d.", was, is),
-		})
-	}
+	return all, nil
 }
 
-// AddTo adds what the merging has found, and what was approximated.
-func (p *Proposer) AddTo(r *Result) {
-	r.IsIncomplete = r.IsIncomplete || p.hasFailed.Load()
-
-	slices.SortFunc(p.leftOut, func(a, b Finding) int { return cmp.Compare(a.Blame.String(), b.Blame.String()) })
-	r.Findings, r.Changed = slices.Concat(r.Findings, p.leftOut, p.resets), r.Changed+len(p.leftOut)
-
-	for _, text := range sets.List(sets.KeySet(p.unchecked)) {
-		slices.Sort(p.unchecked[text])
-		r.Unchecked = append(r.Unchecked, strings.Replace(text, "%s", figure.Some(p.unchecked[text], 2), 1))
+func (p *Proposer) locate(m manifests.Manifest) (*proposal, error) {
+	if m.Object.GetName() == "" {
+		return nil, manifests.ErrNoName
 	}
+
+	one := &proposal{object: applier.Object{Manifest: m.Object.DeepCopy(), IsChartCRD: m.IsChartCRD()}}
+
+	of, namespace, err := p.Locate(m)
+	if one.isUnknownKind = errors.Is(err, manifests.ErrNoKind); one.isUnknownKind {
+		gvr, _ := meta.UnsafeGuessKindToResource(m.Object.GroupVersionKind())
+		of, namespace = kinds.Resource{GVR: gvr, Kind: m.Object.GetKind(), Namespaced: true}, cmp.Or(m.Object.GetNamespace(), p.Hints.Release.Namespace)
+	} else if err != nil {
+		return nil, err
+	}
+
+	one.object.Manifest.SetNamespace(namespace)
+	one.Of, one.From, one.name = of, m.From, of.NameOf(one.object.Manifest)
+
+	return one, nil
 }
 
-// note takes a text with %s for the objects.
-func (p *Proposer) note(text string, o *unstructured.Unstructured) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-
-	p.unchecked[text] = append(p.unchecked[text], called(o))
-}
-
-// propose returns the zero change if there is none.
-func (p *Proposer) propose(ctx context.Context, c Change) (Change, error) {
-	manifest := c.After.DeepCopy()
-	manifests.StripMeta(manifest)
-	delete(manifest.Object, "status")
-
-	if _, err := manifests.Typed(manifest); err != nil && !p.Deletes {
-		return c, fmt.Errorf("%s is not valid: %s", called(manifest), explainTypeError(err))
+func (p *Proposer) readToApply(ctx context.Context, one *proposal) error {
+	manifest := one.object.Manifest
+	if _, err := manifests.Typed(manifest); err != nil {
+		return fmt.Errorf("%s is not valid: %s", called(manifest), explainTypeError(err))
 	}
 
-	live := p.readLive(ctx, c)
-	if live.Unknown() && !coverage.IsWithheld(live.Err) {
-		return c, fmt.Errorf("cannot read %s: %s", called(manifest), watchers.Explain(live.Err))
-	}
+	live, err := p.readLive(ctx, one)
+	one.Before, one.object.Live = live.Object, live.Object
 
-	switch c.Before, c.After = live.Object, manifest; {
-	case p.Deletes && live.Unknown():
-		p.note("the present state of %s ("+watchers.GapOf("", live.Err).Why+")", manifest)
-		c.Before, c.After = manifest, nil
-	case p.Deletes:
-		c.After = nil
-	case !live.Unknown():
-		return p.merge(ctx, c)
-	case p.Hub.Offers().Has(watchers.APIServer) || c.Of.GVR == helm.Secrets.GVR: // others may have added keys
-		why := "No forecast, because the object cannot be read (" + watchers.GapOf("", live.Err).Why + ")."
-		blame := Blame{Changed: c.Name(), Verb: "changed", From: c.From}
-		p.leaveOut(Finding{Category: Unread, Severity: finding.Warning, When: Now, Object: c.Name(), Cause: "unread", Why: why, Blame: blame})
-		return Change{}, nil
+	switch {
+	case err != nil, !live.Unknown():
+	case p.Hub.Offers().Has(watchers.APIServer) || one.Of.GVR == helm.Secrets.GVR: // others may have added keys
+		one.isUnread = true
+		one.rejections = []rejection{{why: "No forecast, because the object cannot be read (" + watchers.GapOf("", live.Err).Why + ")."}}
 	default:
 		p.note("whether %s exists (not collected)", manifest)
 	}
 
-	return c, nil
+	return err
+}
+
+func (p *Proposer) readToDelete(ctx context.Context, one *proposal) error {
+	live, err := p.readLive(ctx, one)
+	if one.Before = live.Object; live.Unknown() && err == nil {
+		p.note("the present state of %s ("+watchers.GapOf("", live.Err).Why+")", one.object.Manifest)
+		one.Before = one.object.Manifest
+	}
+
+	one.isChanged = one.Before != nil
+	return err
 }
 
 func explainTypeError(err error) string {
@@ -170,131 +216,63 @@ func explainTypeError(err error) string {
 	return text
 }
 
-func (p *Proposer) readLive(ctx context.Context, c Change) watchers.Lookup {
-	name := c.Name()
-	if c.Of.GVR != helm.Secrets.GVR || p.ReadsSecrets {
-		return p.Hub.Get(ctx, c.Of.GVR, name.Namespace, name.Name)
+// readLive only fails for another reason than permissions.
+func (p *Proposer) readLive(ctx context.Context, one *proposal) (live watchers.Lookup, _ error) {
+	name, gvr := one.name, one.Of.GVR
+	absent := apierrors.NewNotFound(gvr.GroupResource(), name.Name)
+
+	switch {
+	case one.isUnknownKind:
+		live.Err = absent
+	case gvr != helm.Secrets.GVR || p.ReadsSecrets:
+		live = p.Hub.Get(ctx, gvr, name.Namespace, name.Name)
+	default:
+		live.Err = absent
+		query := watchers.Query{GVR: gvr, Namespace: name.Namespace, Fields: "metadata.name=" + name.Name}
+		read := p.Hub.List(ctx, query, watchers.AsMetas(func(*kinds.Meta) { live.Err = coverage.AsNotCollected(errors.New("read-only mode")) }))
+		live.Err = cmp.Or(read.Err, live.Err)
 	}
 
-	query, exists := watchers.Query{GVR: c.Of.GVR, Namespace: name.Namespace, Fields: "metadata.name=" + name.Name}, false
-	if read := p.Hub.List(ctx, query, watchers.AsMetas(func(*kinds.Meta) { exists = true })); read.Err != nil || !exists {
-		return watchers.Lookup{Err: cmp.Or[error](read.Err, apierrors.NewNotFound(c.Of.GVR.GroupResource(), name.Name))}
+	if live.Unknown() && !coverage.IsWithheld(live.Err) {
+		return live, fmt.Errorf("cannot read %s: %s", called(one.object.Manifest), watchers.Explain(live.Err))
 	}
-	return watchers.Lookup{Err: coverage.AsNotCollected(errors.New("read-only mode"))}
+	return live, nil
 }
 
-func (p *Proposer) leaveOut(why Finding) {
+// note takes a text with %s for the objects.
+func (p *Proposer) note(text string, o *unstructured.Unstructured) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	p.leftOut = append(p.leftOut, why)
+	p.unchecked[text] = append(p.unchecked[text], called(o))
 }
 
-func (p *Proposer) merge(ctx context.Context, c Change) (_ Change, err error) {
-	manifest, by := c.After, manager{}
-
-	if c.Before != nil {
-		by = p.managerOf(ctx, c.Before)
-		by.complete(manifest, c.Before)
-		nothing := manifest.NewEmptyInstance().(*unstructured.Unstructured)
-
-		if c.After, err = manifests.MergeThreeWay(manifest.GroupVersionKind(), c.Before, cmp.Or(by.applied, nothing), manifest); err != nil {
-			return c, fmt.Errorf("cannot merge %s: %w", called(manifest), err)
-		}
-		if by.applied == nil && len(c.Before.GetManagedFields()) == 0 {
-			p.note("fields that the files drop from %s (no field manager is recorded)", manifest)
-		}
-		if len(editsOf(c)) == 0 {
-			return Change{}, nil
-		}
+func (p *Proposer) describeUnchecked() (all []string) {
+	for _, text := range sets.List(sets.KeySet(p.unchecked)) {
+		all = append(all, strings.Replace(text, "%s", figure.Some(sets.List(sets.New(p.unchecked[text]...)), 2), 1))
 	}
 
-	if p.DryRuns == nil {
-		p.approximate(manifest, p.NoDryRuns)
-		return c, nil
-	}
-
-	stored, err := p.try(ctx, c, manifest, by)
-	switch {
-	case err == nil:
-		c.After = stored
-	case projection.IsUnauthorized(err):
-		p.approximate(manifest, "a dry run is forbidden")
-	case p.mayNeedOthers(c, err):
-		p.approximate(manifest, "a dry run cannot see the other changes")
-	case projection.IsRejection(err), apierrors.IsNotFound(err):
-		p.reject(c, err)
-		return Change{}, nil
-	default:
-		p.approximate(manifest, "the dry run failed: "+watchers.Explain(err))
-		p.hasFailed.CompareAndSwap(false, projection.IsFailure(err))
-	}
-
-	return c, nil
+	return all
 }
 
-func (p *Proposer) try(ctx context.Context, c Change, manifest *unstructured.Unstructured, by manager) (*unstructured.Unstructured, error) {
-	switch {
-	case c.Before == nil:
-		return p.DryRuns.Create(ctx, c.Of.GVR, manifest)
-	case by.isServerSide:
-		return p.DryRuns.Apply(ctx, c.Of.GVR, manifest, by.name)
-	default:
-		return p.DryRuns.Patch(ctx, c.Of.GVR, c.Before, c.After)
-	}
-}
-
-func (p *Proposer) approximate(o *unstructured.Unstructured, why string) {
-	p.note("validation and admission of %s, whose defaults are approximate ("+why+")", o)
-}
-
-// mayNeedOthers reports whether another of the manifests may be what a dry run has missed.
-func (p *Proposer) mayNeedOthers(c Change, err error) bool {
-	own, said := c.Name(), strings.ToLower(err.Error())
-
-	return slices.ContainsFunc(p.wanted, func(other Change) bool {
-		switch name := other.Name(); {
-		case name.Kind == "CustomResourceDefinition":
-			return name.Name == c.Of.GVR.GroupResource().String()
-		case apierrors.IsInvalid(err), name.Kind == own.Kind:
-			return false
-		case name.Kind == "Namespace":
-			return name.Name == own.Namespace && (apierrors.IsNotFound(err) || own.Kind == "Pod")
-		case name.Kind == "ResourceQuota", name.Kind == "LimitRange":
-			return name.Namespace == own.Namespace && apierrors.IsForbidden(err)
-		default:
-			return strings.Contains(said, strings.ToLower(name.Kind)) && mentions(said, name.Name) && strings.Contains(said, "found")
-		}
-	})
-}
-
-func (p *Proposer) reject(c Change, err error) {
-	said := cluster.Explain(err)
-	blame := BlameFor(c, said)
-
-	if head, _, hasDiff := strings.Cut(err.Error(), "\n"); hasDiff && strings.Contains(head, beforePodDiff) && holdsSecret(c) {
-		said = mask.OneLine(head) + ". Its diff is omitted, because the pod has secret values"
-	}
-
-	why := "The API server rejects it: " + strings.TrimSuffix(said, ".") + "."
-	if strings.Contains(err.Error(), "could not find the requested resource") {
-		why = "The API server does not serve " + c.Of.Kind + " in " + c.After.GetAPIVersion() + "."
-	}
-
-	p.leaveOut(Finding{Category: Rejected, Severity: finding.Critical, When: Now, Object: c.Name(), Cause: "rejected", Why: why, Blame: blame})
-}
-
-// beforePodDiff is in the line after which ValidatePodUpdate appends a diff of the spec. That cannot be masked: it has values
-// without their names, however short they are, and older versions split long ones into pieces.
-const beforePodDiff = "pod updates may not change fields other than"
-
-func holdsSecret(c Change) bool {
-	return slices.ContainsFunc([]*unstructured.Unstructured{c.Before, c.After}, func(o *unstructured.Unstructured) bool {
-		if o == nil {
-			return false
+// findings are those of the manifest itself.
+func (one *proposal) findings() (all []Finding) {
+	for _, r := range one.rejections {
+		f := Finding{
+			Category: Rejected, Severity: finding.Critical, When: Now, Object: one.name, Cause: "rejected", Why: r.why, Doubt: r.doubt,
+			Blame: Blame{Changed: one.name, Verb: "changed", From: one.From},
 		}
 
-		_, result := mask.Object(o.DeepCopy().Object, mask.Options{})
-		return result.Masked
-	})
+		if one.isUnread {
+			f.Category, f.Severity, f.Cause = Unread, finding.Warning, "unread"
+		} else {
+			field, score := likeliestField(editsOf(one.Change), "", r.why)
+			if f.Blame = blameOn(one.Change, ""); score > 0 {
+				f.Field = field
+			}
+		}
+		all = append(all, f)
+	}
+
+	return all
 }

@@ -21,10 +21,10 @@ type Category string
 
 // The categories.
 const (
-	Rejected  Category = "rejected"  // the API server refuses the change
+	Rejected  Category = "rejected"  // the API server or the tool refuses the change
 	Loss      Category = "loss"      // data is destroyed
 	Fault     Category = "fault"     // of the diagnosis
-	Reset     Category = "reset"     // a manifest drops spec.replicas, which falls to its default
+	Reset     Category = "reset"     // spec.replicas falls to its default, or below what an HPA has set
 	Unread    Category = "unread"    // the object that a manifest would change cannot be read
 	Reference Category = "reference" // a deleted object is still named, where the diagnosis sees no fault in that
 	Downtime  Category = "downtime"  // a workload is left without a ready pod
@@ -49,11 +49,21 @@ func (w When) Phrase() string {
 	return map[When]string{Now: "Now", DuringRollout: "During the rollout", AtRestart: "At the next restart"}[w]
 }
 
+// Stage says on what a finding depends if an object is rejected. Its values are part of the JSON output.
+type Stage string
+
+// The stages. A finding that holds in both has none.
+const (
+	HalfApplied  Stage = "half-applied"
+	OnceAccepted Stage = "once accepted"
+)
+
 // Finding is one consequence of the changes. Its texts are untrusted.
 type Finding struct {
 	Category Category
 	Severity finding.Severity
 	When     When
+	Stage    Stage
 	Object   kinds.ObjectName
 	Cause    string // as in :faults, or the ID of an audit's check
 	Why      string

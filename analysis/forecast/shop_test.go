@@ -34,6 +34,7 @@ var served = map[string]string{
 	"apiregistration.k8s.io/v1":       "APIService",
 	"batch/v1":                        "Job CronJob",
 	"policy/v1":                       "PodDisruptionBudget",
+	"autoscaling/v1":                  "HorizontalPodAutoscaler",
 	"autoscaling/v2":                  "HorizontalPodAutoscaler",
 	"storage.k8s.io/v1":               "StorageClass",
 	"scheduling.k8s.io/v1":            "PriorityClass",
@@ -50,10 +51,7 @@ func resourceOf(kind schema.GroupVersionKind) kinds.Resource {
 }
 
 func parse(t *testing.T, text string) (all []*unstructured.Unstructured) {
-	found, err := manifests.ReadStream("case", strings.NewReader(text))
-	must(t, err)
-
-	for _, m := range found {
+	for _, m := range read(t, text) {
 		if resourceOf(m.Object.GroupVersionKind()).Namespaced {
 			m.Object.SetNamespace(cmp.Or(m.Object.GetNamespace(), "shop"))
 		}
@@ -78,7 +76,7 @@ func newShop(t *testing.T, present string, denied []string, pending string) *wat
 	}
 
 	for _, o := range mergeIntoShop(t, present) {
-		if o = manifests.WithDefaults(o); refs.PodTemplate(o) != nil {
+		if o = manifests.WithDefaults(o); refs.PodTemplate(o) != nil && o.GetKind() != "Job" {
 			s.run(t, o)
 		}
 
@@ -95,6 +93,14 @@ func newShop(t *testing.T, present string, denied []string, pending string) *wat
 		if pod.Name == strings.TrimSpace(pending) {
 			refused := corev1.PodCondition{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: "Unschedulable", Message: "no room"}
 			pod.Spec.NodeName, pod.Status = "", corev1.PodStatus{Phase: corev1.PodPending, Conditions: []corev1.PodCondition{refused}}
+		}
+	}
+
+	for _, o := range s.objects[resourceOf(corev1.SchemeGroupVersion.WithKind("Node"))] {
+		for _, pod := range s.pods {
+			if node := o.(*corev1.Node); node.Name == pod.Spec.NodeName && node.Status.Conditions[0].Status == corev1.ConditionUnknown {
+				pod.Status.Conditions[0].Status = corev1.ConditionFalse
+			}
 		}
 	}
 
@@ -158,7 +164,8 @@ func (s *shop) run(t *testing.T, workload *unstructured.Unstructured) {
 		pod.Name, pod.Spec.NodeName = fmt.Sprint(workload.GetName(), "-", i), fmt.Sprint("node-", i%2)
 
 		owner := metav1.OwnerReference{APIVersion: "apps/v1", Kind: workload.GetKind(), Name: workload.GetName(), Controller: new(true)}
-		if owner.Kind == "Deployment" {
+		if owner.UID = types.UID(owner.Kind + "/" + owner.Name); owner.Kind == "Deployment" {
+			owner.UID = ""
 			owner.Kind, owner.Name, pod.Labels["pod-template-hash"] = "ReplicaSet", owner.Name+"-5d8f7b9c4", "5d8f7b9c4"
 		}
 		pod.OwnerReferences = []metav1.OwnerReference{owner}

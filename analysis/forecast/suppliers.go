@@ -158,7 +158,7 @@ func findSecretMaker(ctx context.Context, r watchers.Reader, name kinds.ObjectNa
 // recreatorOf says which controller that is not projected may undo a deletion, or returns "".
 func recreatorOf(c Change) string {
 	owner := ownership.ControllerOf(c.Object())
-	if c.After != nil || owner.Name == "" || owner.Group == appsv1.GroupName {
+	if c.After != nil || c.IsCollected || owner.Name == "" || owner.Group == appsv1.GroupName {
 		return ""
 	}
 

@@ -61,3 +61,13 @@ func ModifiedAt(revision *kinds.Meta) time.Time {
 
 	return revision.Created
 }
+
+// Current returns the revision from which an upgrade starts, or nil if Helm would install the release. It follows prepareUpgrade.
+func Current(history []*kinds.Meta) *kinds.Meta {
+	if len(history) == 0 || history[0].Labels.Get("status") == "uninstalled" {
+		return nil
+	}
+
+	deployed := slices.IndexFunc(history, func(m *kinds.Meta) bool { return m.Labels.Get("status") == "deployed" })
+	return history[max(deployed, 0)]
+}

@@ -90,6 +90,9 @@ var rules = map[string]func(*unstructured.Unstructured, []condition) Reading{
 			case c.kind != "DisruptionAllowed" || c.status != "False", ofMachine(o):
 			case c.reason == "SyncFailed":
 				return c.says(finding.Info, "drain blocked", "Evictions are blocked because the PDB cannot be evaluated")
+			case status("expectedPods") == 0 && status("currentHealthy") > 0 && hasNoNumbers(o):
+				return fault(finding.Finding{Severity: finding.Info, Cause: "drain blocked", Since: c.since,
+					Why: "The PDB never allows an eviction: it sets neither minAvailable nor maxUnavailable. A drain will hang."})
 			case status("expectedPods") > 0 && status("desiredHealthy") >= status("expectedPods"):
 				return fault(finding.Finding{Severity: finding.Info, Cause: "drain blocked", Since: c.since, Why: fmt.Sprintf(
 					"The PDB never allows an eviction: %s must stay healthy. A drain will hang.", allOf(status("expectedPods")))})
@@ -152,4 +155,14 @@ func allOf(pods int64) string {
 		return "its only pod"
 	}
 	return fmt.Sprintf("all %d pods", pods)
+}
+
+// hasNoNumbers is true of a PDB for which the disruption controller expects no pod, and so allows no disruption.
+func hasNoNumbers(budget *unstructured.Unstructured) bool {
+	isSet := func(field string) bool {
+		value, _, _ := unstructured.NestedFieldNoCopy(budget.Object, "spec", field)
+		return value != nil
+	}
+
+	return isSet("selector") && !isSet("minAvailable") && !isSet("maxUnavailable")
 }

@@ -110,7 +110,7 @@ func rejectedPod(t *testing.T, old, next string, code int, message string) (form
 	if err != nil {
 		t.Fatal(err)
 	}
-	report, err := forecastFiles(t.Context(), testenv.OfServer(t, server, false), files, "shop", false)
+	report, err := forecastFiles(t.Context(), testenv.OfServer(t, server, false), forecastRequest{input: manifests.Input{Manifests: files}, namespace: "shop"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"fathom/analysis/forecast"
 	"fathom/cmd/fathom/app"
+	"fathom/internal/applier"
 	"fathom/internal/finding"
 	"fathom/internal/manifests"
 	"fathom/internal/run"
@@ -23,10 +25,13 @@ import (
 
 type forecastFlags struct {
 	out, failOn            string
-	files                  []string
-	deletes, failOnUnknown bool
+	files, base            []string
 	isRecursive            bool
+	deletes, failOnUnknown bool
 	timeout                time.Duration
+
+	applier, release, fieldManager  string
+	forcesConflicts, takesOwnership bool
 }
 
 func newForecast(f *flags) *cobra.Command {
@@ -36,6 +41,7 @@ func newForecast(f *flags) *cobra.Command {
 		Use: "forecast -f FILE|DIR|-", Short: "Say what applying or deleting manifests would break", Args: noArgs,
 		Long: `Run the diagnosis on the cluster as it would be after a change, and report the new
 faults, data loss, and the audit checks that pod templates would newly fail.
+The manifests are applied as kubectl, Helm, Flux or Argo CD would apply them.
 Sends only reads and dry runs. Without findings, a change can still do harm: the
 output says what was not checked.
 
@@ -45,18 +51,22 @@ the forecast could not run, or if a server error or timeout left it incomplete.`
   fathom forecast -f k8s/ -n shop
 
   # Fail a pull request, with a report for its comment
-  helm template shop ./chart -n shop | fathom forecast -n shop -f - -o markdown --fail-on warning
+  helm template shop ./chart -n shop |
+    fathom forecast -n shop --release shop -f - -o markdown --fail-on warning
+
+  # With what Flux or Argo CD would prune
+  fathom forecast -f <(kubectl kustomize pr/) --base <(kubectl kustomize main/)
 
   # Before kubectl delete
   fathom forecast --delete -f settings.yaml`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			files, err := o.read(cmd.Context(), f, cmd.InOrStdin())
+			request, err := o.read(cmd.Context(), f, cmd.InOrStdin())
 			if err != nil {
 				return err
 			}
 
 			f.noEtcd = f.noEtcd || f.source.name == ""
-			return withinTimeout(cmd, o.timeout, overtime, func(ctx context.Context) error { return o.run(ctx, f, files) })
+			return withinTimeout(cmd, o.timeout, overtime, func(ctx context.Context) error { return o.run(ctx, f, request) })
 		},
 	}
 
@@ -65,6 +75,12 @@ the forecast could not run, or if a server error or timeout left it incomplete.`
 	fl.StringArrayVarP(&o.files, "filename", "f", nil, "manifests in a file, a directory, or - for standard input")
 	fl.BoolVarP(&o.isRecursive, "recursive", "R", false, recursiveUsage)
 	fl.BoolVar(&o.deletes, "delete", false, "forecast the deletion of the objects")
+	fl.StringVar(&o.release, "release", "", "the Helm release that the manifests are all of; what they lack is deleted")
+	fl.StringArrayVar(&o.base, "base", nil, "the previous manifests; what the new ones lack is deleted")
+	fl.Var(oneOf{&o.applier, applier.Names()}, "applier", "the tool, if it is not to be inferred: "+strings.Join(applier.Names(), ", "))
+	fl.StringVar(&o.fieldManager, "field-manager", "", "the tool's field manager, if it is not to be inferred")
+	fl.BoolVar(&o.forcesConflicts, "force-conflicts", false, "the tool overrides conflicts with other field managers")
+	fl.BoolVar(&o.takesOwnership, "take-ownership", false, "Helm adopts objects that are not part of the release")
 	fl.Var(oneOf{&o.failOn, severities}, "fail-on", "exit with code 3 on a finding of this severity or higher: info, warning, critical")
 	fl.BoolVar(&o.failOnUnknown, "fail-on-unknown", false, "exit with code 3 if a finding is unknown; with --fail-on, only from that severity")
 	fl.DurationVar(&o.timeout, "timeout", 10*time.Minute, "time limit for the forecast")
@@ -74,19 +90,50 @@ the forecast could not run, or if a server error or timeout left it incomplete.`
 	return cmd
 }
 
-func (o forecastFlags) read(ctx context.Context, f *flags, stdin io.Reader) ([]manifests.Manifest, error) {
+func (o forecastFlags) check(f *flags) error {
+	fromStdin := slices.DeleteFunc(slices.Concat(o.files, o.base, []string{f.source.name}), func(path string) bool { return path != "-" })
+	describesTool := o.release+o.applier+o.fieldManager != "" || len(o.base) > 0 || o.forcesConflicts || o.takesOwnership
+
 	switch {
 	case len(o.files) == 0:
-		return nil, usageError{errors.New("forecast requires -f, for example fathom forecast -f k8s/")}
-	case f.source.name == "-" && slices.Contains(o.files, "-"):
-		return nil, usageError{errors.New("-f and --source cannot both read standard input")}
+		return errors.New("forecast requires -f, for example fathom forecast -f k8s/")
+	case len(fromStdin) > 1 && (f.source.name == "-" || slices.Contains(o.base, "-")):
+		return errors.New("only one of -f, --base and --source can read standard input")
+	case o.deletes && describesTool:
+		return errors.New("--delete deletes the objects of -f, and takes no flag that describes an apply")
+	case o.release != "" && o.applier != "" && !applier.Named(applier.Name(o.applier)).IsHelm():
+		return fmt.Errorf("--release is for Helm: with --applier %s, pass the previous manifests as --base", o.applier)
+	default:
+		return nil
 	}
-
-	input, err := readManifests(ctx, manifests.Source{Paths: o.files, IsRecursive: o.isRecursive, Stdin: stdin})
-	return input.Manifests, err
 }
 
-func (o forecastFlags) run(ctx context.Context, f *flags, files []manifests.Manifest) error {
+func (o forecastFlags) read(ctx context.Context, f *flags, stdin io.Reader) (request forecastRequest, err error) {
+	if err := o.check(f); err != nil {
+		return request, usageError{err}
+	}
+
+	request.deletes = o.deletes
+	request.hints = applier.Hints{Name: applier.Name(o.applier), Manager: o.fieldManager, Release: applier.Release{Name: o.release}}
+	if o.forcesConflicts {
+		request.hints.Flags = append(request.hints.Flags, applier.ForceConflicts)
+	}
+	if o.takesOwnership {
+		request.hints.Flags = append(request.hints.Flags, applier.TakeOwnership)
+	}
+
+	request.input, err = readManifests(ctx, manifests.Source{Paths: o.files, IsRecursive: o.isRecursive, Stdin: stdin})
+	if err != nil || len(o.base) == 0 {
+		return request, err
+	}
+
+	base, err := readManifests(ctx, manifests.Source{Paths: o.base, IsRecursive: o.isRecursive, Stdin: stdin, MayBeEmpty: true})
+	request.base = &base
+
+	return request, err
+}
+
+func (o forecastFlags) run(ctx context.Context, f *flags, request forecastRequest) error {
 	from, opened, err := f.objects("")
 	if err != nil {
 		return err
@@ -115,7 +162,8 @@ func (o forecastFlags) run(ctx context.Context, f *flags, files []manifests.Mani
 		return env.Lacks(views.Objects)
 	}
 
-	report, err := forecastFiles(ctx, env, files, cmp.Or(c.Identity().Namespace, "default"), o.deletes)
+	request.namespace = cmp.Or(c.Identity().Namespace, "default")
+	report, err := forecastFiles(ctx, env, request)
 	if err != nil {
 		return err
 	}

@@ -7,10 +7,14 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/utils/ptr"
+
 	"fathom/actions"
 	kubeactions "fathom/actions/kube"
 	"fathom/actions/loss"
 	"fathom/analysis/forecast"
+	"fathom/internal/applier"
 	"fathom/internal/figure"
 	"fathom/internal/finding"
 	"fathom/internal/impact"
@@ -21,59 +25,85 @@ import (
 	"fathom/watchers"
 )
 
-// forecastFiles joins the forecast, the safety check and the audit. namespace is for the manifests that name none.
-func forecastFiles(ctx context.Context, env *views.Env, files []manifests.Manifest, namespace string, deletes bool) (*forecastReport, error) {
+// forecastRequest is what the command line asks.
+type forecastRequest struct {
+	input     manifests.Input
+	base      *manifests.Input // nil without --base
+	namespace string           // for the manifests that name none
+	deletes   bool
+	hints     applier.Hints
+}
+
+// forecastFiles plans what the tool would do, and judges that.
+func forecastFiles(ctx context.Context, env *views.Env, request forecastRequest) (*forecastReport, error) {
+	files := request.input.Manifests
+
 	// The API server quotes what it rejects, and so does a merge that fails.
 	masker := mask.NewExporter(false)
 	ctx = mask.Learning(ctx, masker)
-	for _, file := range files {
+	for _, file := range slices.Concat(files, ptr.Deref(request.base, manifests.Input{}).Manifests) {
 		masker.Learn(file.Object.Object)
+	}
+
+	proposer, err := env.NewProposer(ctx, files, request.namespace, request.hints)
+	if err != nil {
+		return nil, err
+	}
+	proposer.Deletes, proposer.Base = request.deletes, request.base
+
+	plan, err := proposer.Propose(ctx, files)
+	if err != nil {
+		return nil, maskedError{err, masker.Text(err.Error())}
 	}
 
 	options := env.ForecastOptions()
 	options.Hooks = slices.DeleteFunc(slices.Clone(files), func(m manifests.Manifest) bool { return !m.IsHook() })
 
-	wanted, err := resolveManifests(ctx, env.Hub, slices.DeleteFunc(files, manifests.Manifest.IsHook), namespace)
+	result, losses, err := judgeChanges(ctx, env, plan.Applied, options)
+	intended := result
+	if err == nil && plan.IsRejected {
+		intended, _, err = judgeChanges(ctx, env, plan.Intended, options)
+	}
 	if err != nil {
 		return nil, err
 	}
 
-	proposer := newProposer(env, deletes)
-	changes, err := proposer.Propose(ctx, wanted)
-	if err != nil {
-		return nil, maskedError{err, masker.Text(err.Error())}
+	plan.AddTo(result, intended)
+	losses.impact.Notes = append(losses.impact.Notes, plan.Notes()...)
+
+	for _, input := range []*manifests.Input{&request.input, request.base} {
+		if input != nil && len(input.Skipped) > 0 {
+			result.Unchecked = slices.Insert(result.Unchecked, 0, input.DescribeSkipped())
+		}
+	}
+	if hooks := len(options.Hooks); hooks > 0 {
+		result.Limits = append(result.Limits, "hooks and tests ("+figure.Plural(hooks, "object")+" skipped)")
 	}
 
-	var result *forecast.Result
-	var losses lossReport
+	whole := result.Complete(losses.impact).Report()
+	result.AddDowntime(whole.Workloads, plan.Applied)
 
+	report := newForecastReport(result, losses.notes(), plan.Objects, masker, env.Hub.Saved())
+	report.addImpact(whole)
+	report.addPlan(plan)
+
+	return report, nil
+}
+
+// judgeChanges joins the forecast, the safety check and the audit.
+func judgeChanges(ctx context.Context, env *views.Env, changes []forecast.Change, options forecast.Options) (result *forecast.Result, losses lossReport, err error) {
 	steps := []func(){
 		func() { result, err = forecast.Run(ctx, env.Hub, changes, options) },
 		func() { losses = checkLosses(ctx, env, changes) },
 	}
 	if run.Each(ctx, env.Group.Child(), len(steps), steps, func(step func()) { step() }); err != nil || result == nil || ctx.Err() != nil {
-		return nil, fmt.Errorf("the forecast did not complete: %w", cmp.Or(context.Cause(ctx), err, context.Canceled))
+		return nil, losses, fmt.Errorf("the forecast did not complete: %w", cmp.Or(context.Cause(ctx), err, context.Canceled))
 	}
 
-	proposer.AddTo(result)
 	result.Findings = slices.Concat(result.Findings, losses.findings, forecast.NewAuditFailures(changes))
 	result.Unchecked = append(result.Unchecked, losses.unchecked...)
-	result.Sort()
 
-	if hooks := len(options.Hooks); hooks > 0 {
-		result.Limits = append(result.Limits, "hooks and tests ("+figure.Plural(hooks, "object")+" skipped)")
-	}
-	if !deletes {
-		result.Limits = append(result.Limits, "pruning of objects that the files no longer have (see --delete)")
-	}
-
-	whole := result.Complete(losses.impact).Report()
-	result.AddDowntime(whole.Workloads, changes)
-
-	report := newForecastReport(result, losses.notes(), len(wanted), masker, env.Hub.Saved())
-	report.addImpact(whole)
-
-	return report, nil
+	return result, losses, nil
 }
 
 // maskedError replaces the text of an error.
@@ -84,40 +114,6 @@ type maskedError struct {
 
 func (e maskedError) Error() string { return e.text }
 func (e maskedError) Unwrap() error { return e.err }
-
-func resolveManifests(ctx context.Context, hub *watchers.Hub, files []manifests.Manifest, namespace string) (wanted []forecast.Change, _ error) {
-	known, err := hub.Resources(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("cannot read the cluster: %s", watchers.Explain(err))
-	}
-
-	all, err := kubeactions.Resolve(known, files, namespace)
-	if err != nil {
-		return nil, err
-	}
-
-	for _, o := range kubeactions.NewApply(all).Objects() {
-		o.Object.SetNamespace(o.Target.Namespace)
-		wanted = append(wanted, forecast.Change{Of: views.ResourceOfTarget(o.Target), After: o.Object, From: o.From})
-	}
-
-	return wanted, nil
-}
-
-func newProposer(env *views.Env, deletes bool) *forecast.Proposer {
-	p := &forecast.Proposer{Hub: env.Hub, Deletes: deletes, ReadsSecrets: true}
-
-	switch {
-	case !env.Hub.Offers().Has(watchers.APIServer):
-		p.NoDryRuns = "no API server"
-	case env.Cluster.ReadOnly():
-		p.NoDryRuns, p.ReadsSecrets = "read-only mode", false
-	default:
-		p.DryRuns = kubeactions.DryRuns{Cluster: env.Cluster}
-	}
-
-	return p
-}
 
 // lossReport is what the safety check says.
 type lossReport struct {
@@ -141,11 +137,19 @@ func checkLosses(ctx context.Context, env *views.Env, changes []forecast.Change)
 		return lossReport{unchecked: []string{"data loss and downtime (no API server)"}}
 	}
 
+	// The safety check finds the dependents itself.
+	changes = slices.DeleteFunc(slices.Clone(changes), func(c forecast.Change) bool { return c.IsCollected })
+	recreated := sets.New[impact.Object]()
+
 	survey := loss.NewSurvey(env.Cluster)
 	writes := make([]loss.Change, len(changes))
 	for i, c := range changes {
 		// The files are where the object's manager takes it from.
 		writes[i] = loss.Change{Target: kubeactions.TargetOf(c.Of.GVR, c.Object()), Before: c.Before, After: c.After, Kept: true}
+		if c.IsRecreated {
+			writes[i].After = nil
+			recreated.Insert(impact.Object(c.Name()))
+		}
 		survey.Expect(i, writes[i])
 	}
 
@@ -157,6 +161,12 @@ func checkLosses(ctx context.Context, env *views.Env, changes []forecast.Change)
 	}
 
 	report.impact.Add(survey.Workloads(ctx))
+	for i, w := range report.impact.Workloads {
+		if recreated.Has(w.Object) {
+			report.impact.Workloads[i].Fate, report.impact.Workloads[i].After = impact.Replaced, impact.Unknown
+		}
+	}
+
 	return report
 }
 

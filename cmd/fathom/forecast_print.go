@@ -22,6 +22,8 @@ type forecastReport struct {
 	AsOf      time.Time          `json:"asOf,omitzero"` // of a saved state
 	Objects   int                `json:"objects"`
 	Changed   int                `json:"changed"`
+	Applier   *reportedApplier   `json:"applier,omitempty"`
+	Changes   []reportedWrite    `json:"changes"`
 	Verdict   reportedVerdict    `json:"verdict"`
 	Workloads []reportedWorkload `json:"workloads"`
 	Findings  []reportedFinding  `json:"findings"`
@@ -30,8 +32,9 @@ type forecastReport struct {
 	Unchecked []string           `json:"unchecked"`
 	Complete  bool               `json:"complete"`
 
-	result *forecast.Result
-	masker *mask.Exporter
+	planLines []string
+	result    *forecast.Result
+	masker    *mask.Exporter
 }
 
 type reportedFinding struct {
@@ -39,6 +42,7 @@ type reportedFinding struct {
 	Category forecast.Category `json:"category"`
 	Severity string            `json:"severity"`
 	When     forecast.When     `json:"when"`
+	Stage    forecast.Stage    `json:"stage,omitempty"`
 	Object   string            `json:"object"`
 	Cause    string            `json:"cause"`
 	Why      string            `json:"why"`
@@ -46,7 +50,7 @@ type reportedFinding struct {
 	Affects  []string          `json:"affects"`
 	Change   reportedChange    `json:"change"`
 
-	heading, text, blame string
+	subject, label, text, blame string
 }
 
 type reportedChange struct {
@@ -96,10 +100,10 @@ func pathOfObject(name kinds.ObjectName) string {
 
 func (r *forecastReport) describe(found forecast.Finding, status string) reportedFinding {
 	out := reportedFinding{
-		Status: status, Category: found.Category, Severity: found.Severity.String(), When: found.When,
+		Status: status, Category: found.Category, Severity: found.Severity.String(), When: found.When, Stage: found.Stage,
 		Object: pathOfObject(found.Object), Cause: found.Cause, Why: r.clean(found.Why), Unless: r.clean(found.Doubt), Affects: []string{},
 		Change: reportedChange{Object: pathOfObject(found.Changed), Verb: found.Verb, Field: r.clean(found.Field), File: r.clean(found.From.File), Line: found.From.Line},
-		text:   r.clean(found.Sentences()), blame: r.clean("Change: " + found.Blame.String() + " (" + found.From.String() + ")"),
+		text:   r.clean(found.Sentences()), blame: r.clean(describeBlame(found.Blame)),
 	}
 	for _, other := range found.Affects {
 		out.Affects = append(out.Affects, pathOfObject(other))
@@ -111,9 +115,52 @@ func (r *forecastReport) describe(found forecast.Finding, status string) reporte
 	} else if status == "resolved" || found.Category != forecast.Fault {
 		label = found.Cause
 	}
-	out.heading = r.clean(forecast.Describe(found.Object) + ", " + label)
+	if found.Stage != "" {
+		label += ", " + stagePhrases[found.Stage]
+	}
+	out.subject, out.label = r.clean(forecast.Describe(found.Object)), r.clean(label)
 
 	return out
+}
+
+var stagePhrases = map[forecast.Stage]string{
+	forecast.HalfApplied: "while the change is half-applied", forecast.OnceAccepted: "once nothing is rejected",
+}
+
+func describeBlame(blame forecast.Blame) string {
+	if blame.From.File == "" {
+		return blame.String()
+	}
+
+	return blame.String() + " (" + blame.From.String() + ")"
+}
+
+// alikeFindings say the same of several objects.
+type alikeFindings struct {
+	reportedFinding
+	subjects, blames []string
+}
+
+func (a alikeFindings) heading() string { return figure.Some(a.subjects, 6) + ", " + a.label }
+func (a alikeFindings) changes() string { return "Change: " + figure.Some(a.blames, 2) }
+
+// grouped returns the findings for people, who need not read a sentence twice.
+func (r *forecastReport) grouped() (groups []alikeFindings) {
+	at := map[[3]string]int{}
+
+	for _, f := range slices.Concat(r.Findings, r.Resolved) {
+		key := [3]string{f.level(), f.label, f.text}
+		if _, has := at[key]; !has {
+			at[key], groups = len(groups), append(groups, alikeFindings{reportedFinding: f})
+		}
+
+		group := &groups[at[key]]
+		if group.subjects = append(group.subjects, f.subject); !slices.Contains(group.blames, f.blame) {
+			group.blames = append(group.blames, f.blame)
+		}
+	}
+
+	return groups
 }
 
 // level is the first word of a finding.
@@ -178,13 +225,15 @@ func (r *forecastReport) asText() string {
 		fmt.Fprintln(&out, lead+text)
 	}
 
-	paragraph("", r.summary())
+	for _, line := range append([]string{r.summary()}, r.planLines...) {
+		paragraph("", line)
+	}
 	out.WriteString(r.workloadsAsText())
-	for _, f := range slices.Concat(r.Findings, r.Resolved) {
+	for _, f := range r.grouped() {
 		fmt.Fprintln(&out)
-		paragraph(strings.ToUpper(f.level())+" ", f.heading)
+		paragraph(strings.ToUpper(f.level())+" ", f.heading())
 		paragraph("  ", f.text)
-		paragraph("  ", f.blame)
+		paragraph("  ", f.changes())
 	}
 
 	r.eachList(func(heading string, items []string) {
@@ -201,9 +250,14 @@ func (r *forecastReport) asMarkdown() string {
 	var out strings.Builder
 	escape := views.EscapeMarkdown
 
-	fmt.Fprintf(&out, "## Forecast\n\n%s\n%s", escape(r.summary()), r.workloadsAsMarkdown())
-	for _, f := range slices.Concat(r.Findings, r.Resolved) {
-		fmt.Fprintf(&out, "\n- **%s**: %s\n  - %s\n  - %s\n", f.level(), escape(f.heading), escape(f.text), escape(f.blame))
+	fmt.Fprintf(&out, "## Forecast\n\n%s\n", escape(r.summary()))
+	for _, line := range r.planLines {
+		fmt.Fprintf(&out, "\n%s\n", escape(line))
+	}
+
+	out.WriteString(r.workloadsAsMarkdown())
+	for _, f := range r.grouped() {
+		fmt.Fprintf(&out, "\n- **%s**: %s\n  - %s\n  - %s\n", f.level(), escape(f.heading()), escape(f.text), escape(f.changes()))
 	}
 
 	r.eachList(func(heading string, items []string) {

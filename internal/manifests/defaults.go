@@ -3,12 +3,17 @@ package manifests
 import (
 	"cmp"
 	"maps"
-	"strings"
 
+	admissionv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
+	autoscalingv1 "k8s.io/api/autoscaling/v1"
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
+	schedulingv1 "k8s.io/api/scheduling/v1"
+	storagev1 "k8s.io/api/storage/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -16,9 +21,8 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 )
 
-// WithDefaults returns a copy of an object with the defaults of the API server that decide how it behaves, or whether a pod
-// template has changed. The functions that set them are in no library. It returns nil, a custom resource, and an object that
-// does not fit its type as they are.
+// WithDefaults returns a copy of an object with the API server's defaults for the kinds that manifests commonly have. The functions
+// that set them are in no library. It returns nil, a custom resource, and an object that does not fit its type as they are.
 func WithDefaults(o *unstructured.Unstructured) *unstructured.Unstructured {
 	typed, err := Typed(o)
 	if typed == nil || err != nil {
@@ -54,16 +58,16 @@ func setDefaults(object runtime.Object) {
 	case *appsv1.Deployment:
 		defaultDeployment(&o.Spec)
 	case *appsv1.StatefulSet:
+		defaultStatefulSet(&o.Spec)
+	case *appsv1.DaemonSet:
+		defaultDaemonSet(&o.Spec)
+	case *appsv1.ReplicaSet:
 		setIfZero(&o.Spec.Replicas, new(int32(1)))
 		defaultPod(&o.Spec.Template.Spec)
-	case *appsv1.DaemonSet:
-		defaultPod(&o.Spec.Template.Spec)
-	case *appsv1.ReplicaSet:
-		defaultPod(&o.Spec.Template.Spec)
 	case *batchv1.Job:
-		defaultPod(&o.Spec.Template.Spec)
+		defaultJob(o)
 	case *batchv1.CronJob:
-		defaultPod(&o.Spec.JobTemplate.Spec.Template.Spec)
+		defaultCronJob(&o.Spec)
 	case *corev1.Pod:
 		defaultPod(&o.Spec)
 	case *corev1.Service:
@@ -76,90 +80,40 @@ func setDefaults(object runtime.Object) {
 		metav1.SetMetaDataLabel(&o.ObjectMeta, corev1.LabelMetadataName, o.Name)
 	case *networkingv1.NetworkPolicy:
 		defaultPolicy(&o.Spec)
-	}
-}
-
-func defaultDeployment(spec *appsv1.DeploymentSpec) {
-	setIfZero(&spec.Replicas, new(int32(1)))
-	setIfZero(&spec.RevisionHistoryLimit, new(int32(10)))
-	setIfZero(&spec.ProgressDeadlineSeconds, new(int32(600)))
-	setIfZero(&spec.Strategy.Type, appsv1.RollingUpdateDeploymentStrategyType)
-
-	if spec.Strategy.Type == appsv1.RollingUpdateDeploymentStrategyType {
-		setIfZero(&spec.Strategy.RollingUpdate, &appsv1.RollingUpdateDeployment{})
-		setIfZero(&spec.Strategy.RollingUpdate.MaxSurge, new(intstr.FromString("25%")))
-		setIfZero(&spec.Strategy.RollingUpdate.MaxUnavailable, new(intstr.FromString("25%")))
-	}
-
-	defaultPod(&spec.Template.Spec)
-}
-
-func defaultPod(spec *corev1.PodSpec) {
-	setIfZero(&spec.DNSPolicy, corev1.DNSClusterFirst)
-	setIfZero(&spec.RestartPolicy, corev1.RestartPolicyAlways)
-	setIfZero(&spec.SchedulerName, corev1.DefaultSchedulerName)
-	setIfZero(&spec.SecurityContext, &corev1.PodSecurityContext{})
-	setIfZero(&spec.TerminationGracePeriodSeconds, new(int64(corev1.DefaultTerminationGracePeriodSeconds)))
-	setIfZero(&spec.ServiceAccountName, spec.DeprecatedServiceAccount)
-	spec.DeprecatedServiceAccount = spec.ServiceAccountName
-
-	for _, containers := range [][]corev1.Container{spec.InitContainers, spec.Containers} {
-		for i := range containers {
-			defaultContainer(&containers[i])
+	case *networkingv1.IngressClass:
+		if o.Spec.Parameters != nil {
+			setIfZero(&o.Spec.Parameters.Scope, new(networkingv1.IngressClassParametersReferenceScopeCluster))
 		}
-	}
-
-	for _, v := range spec.Volumes {
-		switch mode := new(corev1.SecretVolumeSourceDefaultMode); {
-		case v.ConfigMap != nil:
-			setIfZero(&v.ConfigMap.DefaultMode, mode)
-		case v.Secret != nil:
-			setIfZero(&v.Secret.DefaultMode, mode)
-		case v.Projected != nil:
-			setIfZero(&v.Projected.DefaultMode, mode)
-		case v.DownwardAPI != nil:
-			setIfZero(&v.DownwardAPI.DefaultMode, mode)
-		case v.HostPath != nil:
-			setIfZero(&v.HostPath.Type, new(corev1.HostPathUnset))
+	case *corev1.PersistentVolumeClaim:
+		defaultClaim(&o.Spec)
+	case *corev1.PersistentVolume:
+		setIfZero(&o.Spec.PersistentVolumeReclaimPolicy, corev1.PersistentVolumeReclaimRetain)
+		setIfZero(&o.Spec.VolumeMode, new(corev1.PersistentVolumeFilesystem))
+		if o.Spec.HostPath != nil {
+			setIfZero(&o.Spec.HostPath.Type, new(corev1.HostPathUnset))
 		}
-	}
-}
-
-func defaultContainer(c *corev1.Container) {
-	if name := c.Image[strings.LastIndex(c.Image, "/")+1:]; !strings.Contains(name, ":") || strings.Contains(name+"@", ":latest@") {
-		setIfZero(&c.ImagePullPolicy, corev1.PullAlways)
-	}
-	setIfZero(&c.ImagePullPolicy, corev1.PullIfNotPresent)
-	setIfZero(&c.TerminationMessagePath, corev1.TerminationMessagePathDefault)
-	setIfZero(&c.TerminationMessagePolicy, corev1.TerminationMessageReadFile)
-
-	for i := range c.Ports {
-		setIfZero(&c.Ports[i].Protocol, corev1.ProtocolTCP)
-	}
-	for _, v := range c.Env {
-		if v.ValueFrom != nil && v.ValueFrom.FieldRef != nil {
-			setIfZero(&v.ValueFrom.FieldRef.APIVersion, "v1")
-		}
-	}
-	for _, probe := range []*corev1.Probe{c.ReadinessProbe, c.LivenessProbe, c.StartupProbe} {
-		if probe != nil {
-			defaultProbe(probe)
-		}
-	}
-}
-
-func defaultProbe(probe *corev1.Probe) {
-	setIfZero(&probe.TimeoutSeconds, 1)
-	setIfZero(&probe.PeriodSeconds, 10)
-	setIfZero(&probe.SuccessThreshold, 1)
-	setIfZero(&probe.FailureThreshold, 3)
-
-	if probe.HTTPGet != nil {
-		setIfZero(&probe.HTTPGet.Path, "/")
-		setIfZero(&probe.HTTPGet.Scheme, corev1.URISchemeHTTP)
-	}
-	if probe.GRPC != nil {
-		setIfZero(&probe.GRPC.Service, new(""))
+	case *storagev1.StorageClass:
+		setIfZero(&o.ReclaimPolicy, new(corev1.PersistentVolumeReclaimDelete))
+		setIfZero(&o.VolumeBindingMode, new(storagev1.VolumeBindingImmediate))
+	case *schedulingv1.PriorityClass:
+		setIfZero(&o.PreemptionPolicy, new(corev1.PreemptLowerPriority))
+	case *rbacv1.RoleBinding:
+		defaultBinding(&o.RoleRef, o.Subjects)
+	case *rbacv1.ClusterRoleBinding:
+		defaultBinding(&o.RoleRef, o.Subjects)
+	case *autoscalingv1.HorizontalPodAutoscaler:
+		setIfZero(&o.Spec.MinReplicas, new(int32(1)))
+	case *autoscalingv2.HorizontalPodAutoscaler:
+		defaultAutoscaler(&o.Spec)
+	case *admissionv1.ValidatingWebhookConfiguration:
+		defaultValidatingWebhooks(o.Webhooks)
+	case *admissionv1.MutatingWebhookConfiguration:
+		defaultMutatingWebhooks(o.Webhooks)
+	case *admissionv1.ValidatingAdmissionPolicy:
+		setIfZero(&o.Spec.FailurePolicy, new(admissionv1.Fail))
+		defaultMatch(o.Spec.MatchConstraints)
+	case *admissionv1.ValidatingAdmissionPolicyBinding:
+		defaultMatch(o.Spec.MatchResources)
 	}
 }
 
@@ -168,9 +122,40 @@ func defaultService(spec *corev1.ServiceSpec) {
 	setIfZero(&spec.SessionAffinity, corev1.ServiceAffinityNone)
 	setIfZero(&spec.InternalTrafficPolicy, new(corev1.ServiceInternalTrafficPolicyCluster))
 
+	if IsExternallyAccessible(spec) {
+		setIfZero(&spec.ExternalTrafficPolicy, corev1.ServiceExternalTrafficPolicyCluster)
+	}
+	if spec.Type == corev1.ServiceTypeLoadBalancer {
+		setIfZero(&spec.AllocateLoadBalancerNodePorts, new(true))
+	}
+
+	if spec.SessionAffinity == corev1.ServiceAffinityNone {
+		spec.SessionAffinityConfig = nil
+	} else {
+		setIfZero(&spec.SessionAffinityConfig, &corev1.SessionAffinityConfig{})
+		setIfZero(&spec.SessionAffinityConfig.ClientIP, &corev1.ClientIPConfig{})
+		setIfZero(&spec.SessionAffinityConfig.ClientIP.TimeoutSeconds, new(corev1.DefaultClientIPServiceAffinitySeconds))
+	}
+
 	for i, port := range spec.Ports {
 		setIfZero(&spec.Ports[i].Protocol, corev1.ProtocolTCP)
 		setIfZero(&spec.Ports[i].TargetPort, intstr.FromInt32(port.Port))
+	}
+}
+
+// IsExternallyAccessible reports whether a Service has an externalTrafficPolicy.
+func IsExternallyAccessible(spec *corev1.ServiceSpec) bool {
+	hasExternalIPs := spec.Type == corev1.ServiceTypeClusterIP && len(spec.ExternalIPs) > 0
+	return hasExternalIPs || spec.Type == corev1.ServiceTypeNodePort || spec.Type == corev1.ServiceTypeLoadBalancer
+}
+
+func defaultBinding(role *rbacv1.RoleRef, subjects []rbacv1.Subject) {
+	setIfZero(&role.APIGroup, rbacv1.GroupName)
+
+	for i, subject := range subjects {
+		if subject.Kind != rbacv1.ServiceAccountKind {
+			setIfZero(&subjects[i].APIGroup, rbacv1.GroupName)
+		}
 	}
 }
 
@@ -204,6 +189,18 @@ func defaultLimits(items []corev1.LimitRangeItem) {
 }
 
 func defaultPolicy(spec *networkingv1.NetworkPolicySpec) {
+	defaultPorts := func(ports []networkingv1.NetworkPolicyPort) {
+		for i := range ports {
+			setIfZero(&ports[i].Protocol, new(corev1.ProtocolTCP))
+		}
+	}
+	for _, rule := range spec.Ingress {
+		defaultPorts(rule.Ports)
+	}
+	for _, rule := range spec.Egress {
+		defaultPorts(rule.Ports)
+	}
+
 	if len(spec.PolicyTypes) > 0 {
 		return
 	}

@@ -17,7 +17,7 @@ import (
 	"fathom/internal/yamltext"
 )
 
-// Position is where an object begins. It is zero for one that does not come from a file.
+// Position is where an object begins. Its line is zero for one that does not come from a file.
 type Position struct {
 	File string
 	Line int
@@ -25,8 +25,8 @@ type Position struct {
 
 // String returns "web.yaml, line 7".
 func (p Position) String() string {
-	if p == (Position{}) {
-		return ""
+	if p.Line == 0 {
+		return p.File
 	}
 
 	return fmt.Sprintf("%s, line %d", p.File, p.Line)
@@ -47,6 +47,9 @@ func (m Manifest) IsHook() bool {
 
 // ErrNoName is for a manifest with generateName. Only a hook is read all the same.
 var ErrNoName = errors.New("an object with generateName cannot be applied: set metadata.name")
+
+// ErrNoKind is for a kind that the cluster does not serve, and that the files do not define.
+var ErrNoKind = errors.New("no matches for kind")
 
 // appendObjects adds those in the text of one file of a path.
 func appendObjects(all []Manifest, path, name string, text []byte) ([]Manifest, error) {

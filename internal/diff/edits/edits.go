@@ -24,6 +24,35 @@ type Edit struct {
 // Field returns the path as users write it: spec.template.spec.containers[app].image.
 func (e Edit) Field() string { return strings.ReplaceAll(strings.Join(e.Path, "."), ".[", "[") }
 
+// OnlyRemovesFields reports whether the new value is the old one without some fields. Its lists have all their elements.
+func (e Edit) OnlyRemovesFields() bool {
+	return isPartOf(reflect.ValueOf(e.Is), reflect.ValueOf(e.Was))
+}
+
+func isPartOf(part, whole reflect.Value) bool {
+	switch {
+	case !part.IsValid():
+		return true
+	case part.Kind() != whole.Kind():
+		return false
+	case part.Kind() == reflect.Interface:
+		return isPartOf(part.Elem(), whole.Elem())
+	case part.Kind() == reflect.Map:
+		return !slices.ContainsFunc(part.MapKeys(), func(key reflect.Value) bool { return !isPartOf(part.MapIndex(key), whole.MapIndex(key)) })
+	case part.Kind() != reflect.Slice:
+		return part.Equal(whole)
+	case part.Len() != whole.Len():
+		return false
+	}
+
+	for i := range part.Len() {
+		if !isPartOf(part.Index(i), whole.Index(i)) {
+			return false
+		}
+	}
+	return true
+}
+
 // Between returns the differences between two versions of an object, in order of their paths. Both must have been
 // decoded with k8s.io/apimachinery/pkg/util/json.
 func Between(before, after map[string]any) (out []Edit) {

@@ -44,6 +44,7 @@ func (r *plan) createClaims(ctx context.Context, s slot) {
 
 		if _, isAbsent := findClaim(ctx, r.after, r.name, claim.Name); isAbsent {
 			r.bindClaim(ctx, claim)
+			r.Makers[watchers.ResourceOfType[*corev1.PersistentVolumeClaim]().NameOf(claim)] = r.id()
 		}
 	}
 }
@@ -98,18 +99,22 @@ func (p *projector) mayProvision(ctx context.Context, claim *corev1.PersistentVo
 	return !read.Conclusive()
 }
 
+// mayMatch takes the volume that the PV controller would choose.
 func (p *projector) mayMatch(ctx context.Context, claim *corev1.PersistentVolumeClaim) bool {
 	volumes, read := watchers.ListTyped[*corev1.PersistentVolume](ctx, p.after, "")
 
-	return !read.Conclusive() || slices.ContainsFunc(volumes, func(v *corev1.PersistentVolume) bool {
-		if claim.Spec.VolumeName != "" && v.Name != claim.Spec.VolumeName {
-			return false
+	volumes = only(volumes, func(v *corev1.PersistentVolume) bool {
+		if v.Status.Phase == "" || v.Status.Phase == corev1.VolumePending { // a new one
+			v.Status.Phase = corev1.VolumeAvailable
 		}
-		if ref := v.Spec.ClaimRef; ref != nil {
-			return ref.Namespace == claim.Namespace && ref.Name == claim.Name
-		}
-
-		isLargeEnough := v.Spec.Capacity.Storage().Cmp(*claim.Spec.Resources.Requests.Storage()) >= 0
-		return isLargeEnough && volume.GetPersistentVolumeClass(v) == volume.GetPersistentVolumeClaimClass(claim) && volume.CheckAccessModes(claim, v)
+		return (claim.Spec.VolumeName == "" || v.Name == claim.Spec.VolumeName) && volume.CheckAccessModes(claim, v)
 	})
+
+	const delaysBinding, hasAttributesClasses = false, true
+
+	match, err := volume.FindMatchingVolume(claim, volumes, nil, p.boundVolumes, delaysBinding, hasAttributesClasses)
+	if match != nil {
+		p.boundVolumes[match.Name] = match
+	}
+	return match != nil || err != nil || !read.Conclusive()
 }

@@ -21,6 +21,7 @@ type namespace struct {
 
 	pods      []*corev1.Pod // those that have not ended, and are not being deleted
 	first     []*corev1.Pod // the same, before the changes
+	ending    []*corev1.Pod // being deleted
 	hasPods   bool          // all were read
 	moved     []*corev1.Pod // added or removed
 	admission *schedule.Admission
@@ -29,6 +30,7 @@ type namespace struct {
 func (n *namespace) read(ctx context.Context) {
 	pods, read := watchers.ListTyped[*corev1.Pod](ctx, n.before, n.name)
 	n.hasPods = read.Conclusive()
+	n.ending = only(pods, func(pod *corev1.Pod) bool { return pod.DeletionTimestamp != nil })
 	n.pods = slices.DeleteFunc(pods, func(pod *corev1.Pod) bool {
 		return !ownership.IsActive(pod)
 	})

@@ -73,6 +73,8 @@ func (p *projector) planRollouts(ctx context.Context, changes []Change) (plans [
 		case c.After == nil:
 			deleted = append(deleted, func() { n.deleteWithPods(ctx, c) })
 			name = replacerOf(c.Before)
+		case c.IsRecreated:
+			deleted = append(deleted, func() { n.deleteWithPods(ctx, c) })
 		case name.Kind == "Pod" && c.Before != nil:
 			n.relabel(c)
 			continue
@@ -152,7 +154,9 @@ func (n *namespace) newPlan(ctx context.Context, name kinds.ObjectName) *plan {
 		return nil
 	}
 
-	r.was = decode[rolling.Workload](n.before.Get(ctx, of.GVR, name.Namespace, name.Name))
+	if !n.changes[name].IsRecreated {
+		r.was = decode[rolling.Workload](n.before.Get(ctx, of.GVR, name.Namespace, name.Name))
+	}
 	if pod := decode[corev1.Pod](found); name.Kind == "Pod" && pod != nil {
 		r.is.Spec.Template = corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: pod.Labels, Annotations: pod.Annotations}, Spec: pod.Spec}
 	}

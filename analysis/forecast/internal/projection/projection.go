@@ -29,7 +29,11 @@ type Change struct {
 	After  *unstructured.Unstructured // nil if the object is deleted
 	// Orphans means that a deletion leaves the object's dependents.
 	Orphans bool
-	From    manifests.Position
+	// IsRecreated means that Before is deleted, and After created in its place.
+	IsRecreated bool
+	// IsCollected means that the garbage collector deletes it after its owner, whose position From is.
+	IsCollected bool
+	From        manifests.Position
 
 	// Displaces are the pods that have to leave a node. The projection leaves them alone.
 	Displaces []*corev1.Pod
@@ -75,7 +79,7 @@ func (s State) Lay(c Change, version *unstructured.Unstructured) {
 	o.SetCreationTimestamp(s.written())
 	o.SetManagedFields([]metav1.ManagedFieldsEntry{{Time: new(s.written())}})
 
-	if was := c.Before; was != nil {
+	if was := c.Before; was != nil && (version == was || !c.IsRecreated) {
 		o.SetUID(was.GetUID())
 		o.SetGeneration(was.GetGeneration())
 		if created := was.GetCreationTimestamp(); created.Time.Before(s.written().Time) {
@@ -86,7 +90,11 @@ func (s State) Lay(c Change, version *unstructured.Unstructured) {
 		}
 	}
 
-	s.layer.Put(c.Of, o)
+	if hpa := asAutoscalerV2(o); hpa != nil { // the version that all readers ask for
+		put(s, hpa)
+	} else {
+		s.layer.Put(c.Of, o)
+	}
 }
 
 func put[O watchers.Object](s State, o O) { s.layer.Put(watchers.ResourceOfType[O](), o) }
@@ -113,6 +121,8 @@ type Rollout struct {
 	Serving   int  // pods
 	Served    int  // before
 	IsPlaced  bool // the scheduler was simulated
+	// Stall says why the controller replaces no further pod, although none is stuck.
+	Stall string
 	// Doubt says why it may not be stuck after all.
 	Doubt string
 	// Unsure says why Serving is only an assumption.
@@ -123,6 +133,9 @@ type Rollout struct {
 type Outcome struct {
 	Rollouts  map[kinds.ObjectName]Rollout
 	Unchecked sets.Set[string]
+	Limits    sets.Set[string] // what no forecast could check
+	// Makers has the StatefulSet of each new PVC.
+	Makers map[kinds.ObjectName]kinds.ObjectName
 }
 
 type projector struct {
@@ -130,22 +143,29 @@ type projector struct {
 	Outcome
 	before, after State
 
-	changes    map[kinds.ObjectName]Change
-	namespaces map[string]*namespace
-	placer     *schedule.Placer // nil unless a rollout needs it, and it could be read
+	changes      map[kinds.ObjectName]Change
+	changedKinds sets.Set[kinds.ObjectName]          // without groups and names
+	boundVolumes map[string]*corev1.PersistentVolume // to new PVCs
+	namespaces   map[string]*namespace
+	placer       *schedule.Placer // nil unless a rollout needs it, and it could be read
 }
 
 // Project lays the changes over after, with all that follows from them.
 func Project(ctx context.Context, before, after State, changes []Change, options Options) Outcome {
 	p := &projector{
 		Options: options, before: before, after: after,
-		Outcome: Outcome{Rollouts: map[kinds.ObjectName]Rollout{}, Unchecked: sets.New[string]()},
+		Outcome: Outcome{
+			Rollouts: map[kinds.ObjectName]Rollout{}, Makers: map[kinds.ObjectName]kinds.ObjectName{},
+			Unchecked: sets.New[string](), Limits: sets.New[string](),
+		},
+		changedKinds: sets.New[kinds.ObjectName](), boundVolumes: map[string]*corev1.PersistentVolume{},
 		changes: map[kinds.ObjectName]Change{}, namespaces: map[string]*namespace{},
 	}
 
 	for _, c := range changes {
 		after.Lay(c, c.After)
 		p.changes[c.Name()] = c
+		p.changedKinds.Insert(kinds.ObjectName{Kind: c.Of.Kind, Namespace: c.Name().Namespace})
 
 		if name := c.Name().Namespace; slices.Contains(tiedToPods, c.Of.GVR.GroupResource().String()) {
 			p.namespaces[name] = &namespace{projector: p, name: name}
@@ -190,12 +210,8 @@ func isChanged[O watchers.Object](p *projector, o O) bool {
 }
 
 // changesAny reports whether an object of some kinds changes in a namespace, or outside of all.
-func (p *projector) changesAny(namespace string, kinds ...string) bool {
-	for name := range p.changes {
-		if slices.Contains(kinds, name.Kind) && (name.Namespace == "" || name.Namespace == namespace) {
-			return true
-		}
-	}
-
-	return false
+func (p *projector) changesAny(namespace string, some ...string) bool {
+	return slices.ContainsFunc(some, func(kind string) bool {
+		return p.changedKinds.HasAny(kinds.ObjectName{Kind: kind}, kinds.ObjectName{Kind: kind, Namespace: namespace})
+	})
 }

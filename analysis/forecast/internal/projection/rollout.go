@@ -8,12 +8,15 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/analysis/schedule"
 	"fathom/internal/coverage"
+	"fathom/internal/figure"
 	"fathom/internal/ownership"
+	"fathom/watchers/kinds"
 )
 
 func (p *projector) rollOut(ctx context.Context, plans []*plan) {
@@ -24,6 +27,8 @@ func (p *projector) rollOut(ctx context.Context, plans []*plan) {
 
 	// What shrinks makes room for what grows, and a podAffinity waits for its pods: the scheduler retries until then.
 	slices.SortStableFunc(plans, func(a, b *plan) int { return cmp.Or(a.affinities()-b.affinities(), a.growth()-b.growth()) })
+
+	isTriedAsCaller := false
 
 	for _, r := range plans {
 		switch {
@@ -40,9 +45,14 @@ func (p *projector) rollOut(ctx context.Context, plans []*plan) {
 		if r.Creates && r.untried != "" {
 			p.Unchecked.Insert("admission webhooks and policies for new pods (" + r.untried + ")")
 		}
+		isTriedAsCaller = isTriedAsCaller || r.Creates && r.untried == "" && !r.IsRefused && r.of.Kind != "Pod"
 
 		r.writeStatus()
 		p.Rollouts[r.id()] = r.Rollout
+	}
+
+	if isTriedAsCaller {
+		p.doubtAdmission(coverage.Untracked(ctx))
 	}
 }
 
@@ -127,10 +137,50 @@ func (r *plan) replaceReplicas(ctx context.Context) {
 		}
 
 		if !r.create(ctx, slot{like: r.existingAt(updated)}) {
+			if r.Replaces {
+				r.scaleOldRevision(ctx, desired-unavailable-updated-len(old))
+			}
 			return
 		}
 		updated++
 	}
+}
+
+// scaleOldRevision adds the pods that outlast a stuck rollout if the replicas grow with it: the controller scales first.
+func (r *plan) scaleOldRevision(ctx context.Context, count int) {
+	if r.was == nil || r.is.Desired() <= r.was.Desired() || !slices.ContainsFunc(r.existing, ownership.IsReady) {
+		return
+	}
+
+	old := *r
+	old.next, old.refusal, old.lack = r.podOf(&r.was.Spec.Template), "", ""
+
+	for i := range count {
+		if !old.create(ctx, slot{like: r.existingAt(i)}) {
+			break
+		}
+	}
+}
+
+// lostNodes returns the nodes without a kubelet on which a DaemonSet has a pod. That pod is never replaced, and counts as unavailable.
+func (r *plan) lostNodes(ctx context.Context) []string {
+	lost := sets.New[string]()
+
+	for _, pod := range slices.Concat(r.existing, r.ending) {
+		isRunning := ownership.IsReady(pod) && pod.DeletionTimestamp == nil
+		if isRunning || pod.Spec.NodeName == "" || !metav1.IsControlledBy(pod, r.object) {
+			continue
+		}
+
+		node := decode[corev1.Node](r.after.Get(ctx, kinds.Nodes(), "", pod.Spec.NodeName))
+		if node != nil && slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
+			return c.Type == corev1.NodeReady && c.Status == corev1.ConditionUnknown
+		}) {
+			lost.Insert(node.Name)
+		}
+	}
+
+	return sets.List(lost)
 }
 
 // noteRefusedSurge is for a rollout that can go on without its surge, but whose ReplicaSet backs off after each refusal.
@@ -205,6 +255,16 @@ func (r *plan) replaceEach(ctx context.Context, slots []slot) {
 	surge, unavailable := r.is.Limits()
 	mayFail := max(surge, unavailable)
 	r.Replaces = true
+
+	isUpdating := slices.ContainsFunc(r.existing, func(pod *corev1.Pod) bool { return !r.isCurrent(pod) })
+	if r.of.Kind == "DaemonSet" && surge == 0 && isUpdating {
+		lost := r.lostNodes(ctx)
+		slots = only(slots, func(s slot) bool { return !slices.Contains(lost, s.node) })
+
+		if mayFail -= len(lost); mayFail <= 0 && len(slots) > 0 {
+			r.Stall = fmt.Sprintf("The rollout stalls: maxUnavailable is %d, and used up by the pods on unreachable nodes (%s).", unavailable, figure.Some(lost, 3))
+		}
+	}
 
 	// OrderedReady updates no pod while one is not ready, not even that one.
 	isOrdered := r.of.Kind == "StatefulSet" && r.is.Spec.PodManagementPolicy != string(appsv1.ParallelPodManagement)

@@ -3,6 +3,7 @@ package projection
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	autoscalingv2 "k8s.io/api/autoscaling/v2"
@@ -18,6 +19,7 @@ import (
 	"fathom/analysis/schedule"
 	"fathom/analysis/webhooks"
 	"fathom/internal/coverage"
+	"fathom/internal/ownership"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
@@ -28,12 +30,18 @@ func (p *projector) settleStatus(ctx context.Context, c Change) {
 	laid := func() watchers.Lookup { return p.after.Get(ctx, c.Of.GVR, name.Namespace, name.Name) }
 
 	switch {
-	case c.Of.GVR == claims && c.Before == nil:
+	case c.Of.GVR == claims && (c.Before == nil || c.IsRecreated):
 		if claim := decode[corev1.PersistentVolumeClaim](laid()); claim != nil {
 			p.bindClaim(ctx, claim)
 		}
 
-	case c.Of.GVR == kinds.Ingresses() && c.Before != nil:
+	case c.Of.GVR == kinds.Ingresses() && c.Before == nil:
+		if in := decode[networkingv1.Ingress](laid()); in != nil && p.mayBeServed(ctx, in) {
+			in.Status.LoadBalancer.Ingress = []networkingv1.IngressLoadBalancerIngress{{IP: anyIP}}
+			put(p.after, in)
+		}
+
+	case c.Of.GVR == kinds.Ingresses():
 		if in := decode[networkingv1.Ingress](laid()); in != nil && classOf(in) != watchers.TextAt(c.Before.Object, "spec", "ingressClassName") {
 			p.dropAddress(in)
 		}
@@ -47,6 +55,30 @@ func (p *projector) settleStatus(ctx context.Context, c Change) {
 }
 
 func classOf(in *networkingv1.Ingress) string { return ptr.Deref(in.Spec.IngressClassName, "") }
+
+// mayBeServed reports whether a new Ingress is likely to get an address: its class exists, or another of that class has one.
+func (p *projector) mayBeServed(ctx context.Context, in *networkingv1.Ingress) bool {
+	const classAnnotation = "kubernetes.io/ingress.class"
+	ctx = coverage.Untracked(ctx) // the diagnosis reports what it lacks
+
+	classes, _ := watchers.ListTyped[*networkingv1.IngressClass](ctx, p.after, "")
+	if slices.ContainsFunc(classes, func(class *networkingv1.IngressClass) bool {
+		isDefault := class.Annotations[networkingv1.AnnotationIsDefaultIngressClass] == "true"
+		return class.Name == classOf(in) || isDefault && classOf(in)+in.Annotations[classAnnotation] == ""
+	}) {
+		return true
+	}
+
+	others, read := watchers.ListTyped[*networkingv1.Ingress](ctx, p.before, "")
+	if !read.Conclusive() {
+		others, _ = watchers.ListTyped[*networkingv1.Ingress](ctx, p.before, in.Namespace)
+	}
+
+	return slices.ContainsFunc(others, func(other *networkingv1.Ingress) bool {
+		isAlike := classOf(other) == classOf(in) && other.Annotations[classAnnotation] == in.Annotations[classAnnotation]
+		return isAlike && len(other.Status.LoadBalancer.Ingress) > 0
+	})
+}
 
 // dropAddress is for an Ingress that its controller no longer serves.
 func (p *projector) dropAddress(in *networkingv1.Ingress) {
@@ -77,13 +109,18 @@ func (n *namespace) syncBudgets(ctx context.Context) {
 			healthy = max(0, expected-unavailable)
 		}
 
+		running := len(only(selected(n.pods, selector), ownership.IsReady))
+		if budget.Spec.MinAvailable == nil && budget.Spec.MaxUnavailable == nil {
+			expected = 0
+		}
+
 		allowed := metav1.Condition{Type: policyv1.DisruptionAllowedCondition, Status: metav1.ConditionTrue, LastTransitionTime: n.after.written()}
 		if healthy >= expected {
 			allowed.Status = metav1.ConditionFalse
 		}
 
 		budget.Status = policyv1.PodDisruptionBudgetStatus{
-			ObservedGeneration: budget.Generation, ExpectedPods: int32(expected), DesiredHealthy: int32(healthy),
+			ObservedGeneration: budget.Generation, ExpectedPods: int32(expected), DesiredHealthy: int32(healthy), CurrentHealthy: int32(running),
 			Conditions: []metav1.Condition{allowed},
 		}
 		put(n.after, budget)

@@ -1,0 +1,201 @@
+package forecast
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strconv"
+
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"fathom/internal/applier"
+	"fathom/internal/finding"
+	"fathom/internal/impact"
+	"fathom/watchers/kinds"
+)
+
+// Plan is what a tool would do with some manifests.
+type Plan struct {
+	// Tools has the likeliest first, and only that if it is certain. It is empty for a deletion.
+	Tools []applier.Tool
+	// Objects counts the manifests, and the objects that are deleted for lack of one.
+	Objects int
+
+	// Intended are the changes if nothing is rejected, and Applied those that are really made.
+	Intended, Applied []Change
+	// IsRejected means that an object is rejected for certain, so that the two may differ.
+	IsRejected bool
+
+	dropped           []Change
+	changed           int
+	findings          []Finding
+	doubts            map[kinds.ObjectName]string // for what follows from an object's change
+	unchecked, limits []string
+	isIncomplete      bool
+}
+
+// complete sums up the proposals.
+func (p *Proposer) complete(ctx context.Context, plan *Plan) {
+	plan.Objects, plan.changed, plan.doubts = plan.Objects+len(plan.dropped), len(plan.dropped), map[kinds.ObjectName]string{}
+	namespaces := p.createNamespaces(plan)
+	p.refusePending(plan)
+
+	for _, one := range p.all {
+		if one.isChanged {
+			plan.Intended = append(plan.Intended, one.Change)
+		}
+		if one.isChanged || len(one.rejections) > 0 {
+			plan.changed++
+		}
+		plan.findings, plan.doubts[one.name] = append(plan.findings, one.findings()...), one.dependsOnTool
+	}
+
+	plan.IsRejected = slices.ContainsFunc(plan.findings, func(f Finding) bool { return f.Category == Rejected && !f.IsUnknown() })
+	plan.Intended = slices.Concat(namespaces, plan.Intended, plan.dropped)
+	plan.Intended = append(plan.Intended, p.findCollected(ctx, plan.Intended)...)
+
+	if plan.Applied = plan.Intended; plan.IsRejected {
+		plan.Applied = p.halfApplied(plan, namespaces)
+		plan.Applied = append(plan.Applied, p.findCollected(ctx, plan.Applied)...)
+	}
+
+	plan.findings = append(plan.findings, p.findResets(ctx, plan)...)
+	plan.unchecked, plan.isIncomplete = append(plan.unchecked, p.describeUnchecked()...), p.hasFailed.Load()
+}
+
+var helmRelease = kinds.ObjectName{Group: "helm.sh", Kind: "Release"}
+
+func (p *Proposer) refusePending(plan *Plan) {
+	if p.release.pending == "" {
+		return
+	}
+
+	name := helmRelease
+	name.Namespace, name.Name = p.tools[0].Release.Namespace, p.tools[0].Release.Name
+
+	plan.findings = append(plan.findings, Finding{
+		Category: Rejected, Severity: finding.Critical, When: Now, Object: name, Cause: "rejected",
+		Why:   "Helm refuses an upgrade while the release is " + p.release.pending + ".",
+		Doubt: "that operation may still end", Blame: Blame{Changed: name, Verb: "changed"},
+	})
+}
+
+func (one *proposal) isRejected() bool {
+	return !one.isUnread && slices.ContainsFunc(one.rejections, func(r rejection) bool { return r.doubt == "" })
+}
+
+// halfApplied returns what the tool gets done although an object is rejected.
+func (p *Proposer) halfApplied(plan *Plan, namespaces []Change) (applied []Change) {
+	tool := p.tools[0]
+	isEarly := func(one *proposal) bool {
+		return slices.ContainsFunc(one.rejections, func(r rejection) bool { return r.isEarly && r.doubt == "" })
+	}
+	if tool.OnFailure == applier.AppliesNothing || slices.ContainsFunc(p.all, isEarly) {
+		return nil
+	}
+
+	absent := sets.New[string]()
+	for _, c := range namespaces {
+		if p.mayCreateNamespace(c.Name().Name) {
+			applied = append(applied, c)
+		} else {
+			absent.Insert(c.Name().Name)
+		}
+	}
+
+	// An installation that adopts nothing tries to create every object.
+	isUpdate := p.release.exists || slices.ContainsFunc(p.all, func(one *proposal) bool { return one.Before != nil && !one.object.IsChartCRD })
+
+	all, lastWave, hasFailed := slices.Clone(p.all), 0, false
+	if tool.OnFailure == applier.StopsAfterWave {
+		slices.SortStableFunc(all, func(a, b *proposal) int { return cmp.Compare(a.wave(), b.wave()) })
+	}
+
+	for _, one := range all {
+		if tool.OnFailure == applier.StopsAfterWave && hasFailed && one.wave() > lastWave {
+			break
+		}
+
+		switch isRejected := one.isRejected() || absent.Has(one.name.Namespace); {
+		case isRejected && one.Before == nil && isUpdate && tool.OnFailure == applier.StopsAtCreation:
+			return applied
+		case isRejected:
+			hasFailed, lastWave = true, one.wave()
+		case one.isChanged:
+			applied = append(applied, one.Change)
+		}
+	}
+
+	if tool.DeletesFirst() {
+		applied = append(applied, plan.dropped...)
+	}
+	return applied
+}
+
+func (one *proposal) wave() int {
+	wave, _ := strconv.Atoi(one.object.Manifest.GetAnnotations()["argocd.argoproj.io/sync-wave"]) // 0 without one
+	return wave
+}
+
+// AddTo adds what the planning has found to the forecast of the applied changes. intended is that of the intended ones, and only
+// needed if the plan is rejected.
+func (plan *Plan) AddTo(r, intended *Result) {
+	if plan.IsRejected {
+		r.addIntended(intended)
+	}
+
+	for i, f := range r.Findings {
+		r.Findings[i].Doubt = cmp.Or(f.Doubt, plan.doubts[f.Changed])
+	}
+
+	r.Findings, r.Changed = append(r.Findings, plan.findings...), plan.changed
+	r.Unchecked, r.Limits = slices.Concat(plan.unchecked, r.Unchecked), append(r.Limits, plan.limits...)
+	r.IsIncomplete = r.IsIncomplete || plan.isIncomplete
+	r.Sort()
+}
+
+func (r *Result) addIntended(intended *Result) {
+	type key struct {
+		category Category
+		object   kinds.ObjectName
+		cause    string
+	}
+	keysOf := func(all []Finding) sets.Set[key] {
+		keys := sets.New[key]()
+		for _, f := range all {
+			keys.Insert(key{f.Category, f.Object, f.Cause})
+		}
+		return keys
+	}
+	now, later := keysOf(r.Findings), keysOf(intended.Findings)
+
+	for i, f := range r.Findings {
+		if !later.Has(key{f.Category, f.Object, f.Cause}) {
+			r.Findings[i].Stage = HalfApplied
+		}
+	}
+	for _, f := range intended.Findings {
+		if f.Stage = OnceAccepted; !now.Has(key{f.Category, f.Object, f.Cause}) {
+			r.Findings = append(r.Findings, f)
+		}
+	}
+
+	for _, what := range intended.Unchecked {
+		if !slices.Contains(r.Unchecked, what) {
+			r.Unchecked = append(r.Unchecked, what)
+		}
+	}
+	r.Limits = sets.List(sets.New(slices.Concat(r.Limits, intended.Limits)...))
+	r.IsIncomplete = r.IsIncomplete || intended.IsIncomplete
+}
+
+// Notes says which objects are re-created.
+func (plan *Plan) Notes() (all impact.Notes) {
+	for _, c := range plan.Applied {
+		if c.IsRecreated {
+			all = append(all, impact.Info.Each(plan.Tools[0].Title+" deletes and re-creates it.").About(impact.Object(c.Name()))...)
+		}
+	}
+
+	return all
+}

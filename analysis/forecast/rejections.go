@@ -1,0 +1,201 @@
+package forecast
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/client-go/kubernetes/scheme"
+
+	"fathom/cluster"
+	"fathom/internal/applier"
+	"fathom/internal/coverage"
+	"fathom/internal/figure"
+	"fathom/internal/finding"
+	"fathom/internal/mask"
+	"fathom/watchers"
+	"fathom/watchers/kinds"
+)
+
+// rejection is why an object is not applied.
+type rejection struct {
+	why      string
+	doubt    string // why it may be applied after all
+	isEarly  bool   // the tool gives up before it has applied anything
+	isOfTool bool   // it follows from how the tool applies, and not from the object alone
+}
+
+func (p *Proposer) rejectionOf(one *proposal, tool applier.Tool, err error) rejection {
+	said := cluster.Explain(err)
+	if head, _, hasDiff := strings.Cut(err.Error(), "\n"); hasDiff && strings.Contains(head, beforePodDiff) && holdsSecret(one.Change) {
+		said = mask.OneLine(head) + ". Its diff is omitted, because the pod has secret values"
+	}
+
+	isUnknownField := strings.Contains(err.Error(), "unknown field") || strings.Contains(err.Error(), "field not declared in schema")
+	r := rejection{why: "The API server rejects it: " + strings.TrimSuffix(said, ".") + ".", isOfTool: isUnknownField}
+
+	if refusal, ok := errors.AsType[*applier.Refusal](err); ok {
+		r = rejection{why: subjectOf(tool) + " refuses it: " + strings.TrimSuffix(said, ".") + ".", isEarly: refusal.IsEarly, isOfTool: true}
+	}
+
+	_, isSimulated := errors.AsType[simulatedError](err)
+	flag := applier.FlagAgainst(err)
+	if flag == applier.ForceConflicts {
+		r.why = describeConflicts(tool, err)
+	}
+
+	switch {
+	case flag != "" && !p.Hints.IsExplicit():
+		r.doubt = "it may be applied with " + flag
+	case flag != "":
+		r.why += " To override that, pass " + flag + "."
+	case isSimulated && isUnknownField && p.IsServerNewer != nil && p.IsServerNewer():
+		r.doubt = "the API server may be newer than fathom, and know the field"
+	}
+
+	return r
+}
+
+func subjectOf(tool applier.Tool) string {
+	if tool.IsHelm() {
+		return "Helm"
+	}
+
+	return tool.Title
+}
+
+func describeConflicts(tool applier.Tool, err error) string {
+	status, _ := errors.AsType[*apierrors.StatusError](err)
+
+	var all []string
+	for _, cause := range status.ErrStatus.Details.Causes {
+		_, manager, _ := strings.Cut(cause.Message, `"`) // conflict with "kubectl" with subresource "scale" using apps/v1
+		manager, _, _ = strings.Cut(manager, `"`)
+		all = append(all, strings.TrimPrefix(cause.Field, ".")+" is managed by "+manager)
+	}
+
+	return tool.Title + " fails with a conflict: " + figure.Some(sets.List(sets.New(all...)), 3) + "."
+}
+
+// beforePodDiff is in the line after which ValidatePodUpdate appends a diff of the spec. That cannot be masked: it has values
+// without their names, however short they are, and older versions split long ones into pieces.
+const beforePodDiff = "pod updates may not change fields other than"
+
+func holdsSecret(c Change) bool {
+	return slices.ContainsFunc([]*unstructured.Unstructured{c.Before, c.After}, func(o *unstructured.Unstructured) bool {
+		if o == nil {
+			return false
+		}
+
+		_, result := mask.Object(o.DeepCopy().Object, mask.Options{})
+		return result.Masked
+	})
+}
+
+// whyUnserved is for a kind or a version that the cluster lacks. Helm maps all kinds before it applies any.
+func (p *Proposer) whyUnserved(ctx context.Context, one *proposal) (r rejection, isUnserved bool) {
+	known, err := p.Hub.Resources(ctx)
+	if err != nil || !one.isUnknownKind && p.servesVersion(ctx, known, one) {
+		return r, false
+	}
+
+	version := one.Of.GVR.GroupVersion()
+	r = rejection{why: "The API server does not serve " + one.Of.Kind + " in " + version.String() + ".", isEarly: p.tools[0].IsHelm()}
+
+	isCustom := !scheme.Scheme.IsGroupRegistered(version.Group)
+	if isCustom && one.isUnknownKind {
+		r.why = "No CRD defines " + one.Of.Kind + " in " + version.String() + "."
+	}
+
+	switch {
+	case slices.ContainsFunc(known.Partial, func(f cluster.GroupFailure) bool { return f.GroupVersion == version.String() }):
+		r.doubt = "the discovery of that group has failed"
+	case !p.Hub.Offers().Has(watchers.APIServer) && (known.Incomplete || !isCustom):
+		r.doubt = "the saved state may lack the kind"
+	case isCustom && p.tools[0].IsHelm() && !p.release.exists:
+		r.doubt = "the chart's crds/ may have it (render it with --include-crds)"
+	}
+
+	return r, true
+}
+
+// servesVersion costs a request for a version other than the preferred one, because discovery only keeps that.
+func (p *Proposer) servesVersion(ctx context.Context, known *cluster.Resources, one *proposal) bool {
+	gvr := one.Of.GVR
+
+	isServed, _ := p.served.Get(gvr, func() (bool, error) {
+		preferred, isKnown := known.Find(gvr.GroupResource())
+		isRedefined := slices.ContainsFunc(p.all, func(other *proposal) bool { return other.name.Name == gvr.GroupResource().String() })
+		if !isKnown || isRedefined || preferred.Version == gvr.Version || !p.Hub.Offers().Has(watchers.APIServer) {
+			return true, nil
+		}
+
+		_, err := p.Hub.Page(ctx, watchers.ListOptions{GVR: gvr, Namespace: one.name.Namespace, Form: watchers.OnlyName, Limit: 1})
+		return !apierrors.IsNotFound(err), nil
+	})
+
+	return isServed
+}
+
+// findMissingNamespaces looks for those that neither the cluster nor the manifests have.
+func (p *Proposer) findMissingNamespaces(ctx context.Context) {
+	wanted, present := sets.New[string](), sets.New("")
+
+	for _, one := range p.all {
+		if wanted.Insert(one.name.Namespace); one.Before != nil {
+			present.Insert(one.name.Namespace)
+		}
+		if one.Of.GVR == kinds.Namespaces() {
+			present.Insert(one.name.Name)
+		}
+	}
+
+	p.missing = sets.New[string]()
+	for name := range wanted.Difference(present) {
+		if p.lacksNamespace(coverage.Untracked(ctx), name) {
+			p.missing.Insert(name)
+		}
+	}
+}
+
+func (p *Proposer) lacksNamespace(ctx context.Context, name string) bool {
+	// A saved state may have only some namespaces.
+	return p.Hub.Offers().Has(watchers.APIServer) && p.Hub.Get(ctx, kinds.Namespaces(), "", name).Absent()
+}
+
+// createNamespaces returns the creation of the missing namespaces, without which nothing else can be judged.
+func (p *Proposer) createNamespaces(plan *Plan) (all []Change) {
+	for _, name := range sets.List(p.missing) {
+		namespace := &unstructured.Unstructured{}
+		namespace.SetAPIVersion("v1")
+		namespace.SetKind("Namespace")
+		namespace.SetName(name)
+
+		first := p.all[slices.IndexFunc(p.all, func(one *proposal) bool { return one.name.Namespace == name })]
+		c := Change{Of: kinds.Resource{GVR: kinds.Namespaces(), Kind: "Namespace"}, After: namespace, From: first.From}
+		all = append(all, c)
+
+		if p.mayCreateNamespace(name) {
+			plan.unchecked = append(plan.unchecked, "whether the missing Namespace "+name+" is created first, as by --create-namespace")
+			continue
+		}
+
+		plan.findings = append(plan.findings, Finding{
+			Category: Rejected, Severity: finding.Critical, When: Now, Object: c.Name(), Cause: "rejected",
+			Why:   "Namespace " + name + " does not exist, and the manifests do not create it. Every object in it is rejected.",
+			Blame: Blame{Changed: first.name, Verb: "created", From: first.From},
+		})
+	}
+
+	return all
+}
+
+func (p *Proposer) mayCreateNamespace(name string) bool {
+	return slices.ContainsFunc(p.tools, func(t applier.Tool) bool {
+		return t.CanCreateNamespace() && (!t.IsHelm() || name == t.Release.Namespace)
+	})
+}

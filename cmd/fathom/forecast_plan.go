@@ -1,0 +1,94 @@
+package main
+
+import (
+	"cmp"
+	"strings"
+
+	"fathom/analysis/forecast"
+	"fathom/internal/applier"
+	"fathom/internal/figure"
+	"fathom/watchers/kinds"
+)
+
+type reportedApplier struct {
+	Name         applier.Name   `json:"name"`
+	FieldManager string         `json:"fieldManager"`
+	Release      string         `json:"release,omitempty"`
+	Alternatives []applier.Name `json:"alternatives"`
+}
+
+// reportedWrite is one object that changes.
+type reportedWrite struct {
+	Object    string `json:"object"`
+	Verb      string `json:"verb"`
+	IsApplied bool   `json:"applied"`
+}
+
+func verbOf(c forecast.Change) string {
+	switch {
+	case c.Before == nil:
+		return "created"
+	case c.After == nil:
+		return "deleted"
+	case c.IsRecreated:
+		return "re-created"
+	default:
+		return "changed"
+	}
+}
+
+func (r *forecastReport) addPlan(plan *forecast.Plan) {
+	isApplied := map[kinds.ObjectName]bool{}
+	for _, c := range plan.Applied {
+		isApplied[c.Name()] = true
+	}
+
+	r.Changes = []reportedWrite{}
+	var applied, deleted []string
+
+	for _, c := range plan.Intended {
+		name := c.Name()
+		r.Changes = append(r.Changes, reportedWrite{Object: pathOfObject(name), Verb: verbOf(c), IsApplied: isApplied[name]})
+
+		if isApplied[name] {
+			applied = append(applied, name.Kind+" "+name.Name)
+		}
+		if c.After == nil && (c.IsCollected || len(plan.Tools) > 0) { // the user has named the others
+			deleted = append(deleted, name.Kind+" "+name.Name)
+		}
+	}
+
+	if len(plan.Tools) > 0 {
+		r.addApplier(plan.Tools)
+	}
+	if plan.IsRejected {
+		r.planLines = append(r.planLines, r.clean("The apply fails. Applied all the same: "+cmp.Or(figure.Some(applied, 6), "nothing")+"."))
+	}
+	if len(deleted) > 0 {
+		r.planLines = append(r.planLines, r.clean("To be deleted: "+figure.Some(deleted, 10)+"."))
+	}
+}
+
+func (r *forecastReport) addApplier(tools []applier.Tool) {
+	tool := tools[0]
+	r.Applier = &reportedApplier{Name: tool.Name, FieldManager: r.clean(tool.Manager), Alternatives: []applier.Name{}}
+
+	line := "Applier: " + tool.Title
+	if tool.IsHelm() && tool.Release.Name != "" {
+		r.Applier.Release = r.clean(tool.Release.Name)
+		line += ", release " + tool.Release.Name
+	}
+	if tool.Manager != applier.Named(tool.Name).Manager {
+		line += ", field manager " + tool.Manager
+	}
+
+	var others []string
+	for _, other := range tools[1:] {
+		r.Applier.Alternatives, others = append(r.Applier.Alternatives, other.Name), append(others, other.Title)
+	}
+	if len(others) > 0 {
+		line += " (a guess; it may be " + strings.Join(others, " or ") + ")"
+	}
+
+	r.planLines = append(r.planLines, r.clean(line+"."))
+}
