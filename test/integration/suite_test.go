@@ -56,7 +56,7 @@ func TestSafetyCheck(t *testing.T) {
 	// Each CRD that these add is one more kind for later confirmations to read.
 	s.sideBySide(t, parts{
 		"Losses": testLosses, "LossAfterConfirmation": testLossAfterConfirmation, "RandomReverts": withSeeds(testRandomReverts, 0),
-		"RestoreOfPrunedField": testRestoreOfPrunedField, "LossesOfOneFile": testLossesOfOneFile,
+		"RestoreOfPrunedField": testRestoreOfPrunedField, "LossesOfOneFile": testLossesOfOneFile, "Appliers": testAppliers,
 	})
 	// Its DaemonSets may put pods on the nodes of others.
 	t.Run("RandomFields", func(t *testing.T) { testRandomFields(t, s, 0, 1) })

@@ -1,0 +1,36 @@
+//go:build proof
+
+package integration
+
+import (
+	"flag"
+	"fmt"
+	"testing"
+
+	"fathom/internal/applier"
+	"fathom/internal/testutil/foreign"
+)
+
+var firstHistory = flag.Uint64("appliers.seed", 0, "the seed of the first history")
+
+// TestProofAppliers lets kubectl and Helm judge the forecasts of seeded upgrades.
+func TestProofAppliers(t *testing.T) {
+	const histories, mostUnknown = 60, 6
+
+	tools := []realTool{
+		{name: applier.Kubectl}, {name: applier.ServerSide},
+		{applier.Helm3, foreign.CondaProgram(t, "kubernetes-helm", "3.19.0", "helm")},
+		{applier.Helm4, foreign.CondaProgram(t, "kubernetes-helm", "4.2.0", "helm")},
+	}
+	judge := newApplierJudge(t, ownForSafetyCheck(t))
+
+	for seed := *firstHistory; seed < *firstHistory+histories; seed++ {
+		tool := tools[seed%uint64(len(tools))]
+		t.Run(fmt.Sprint(seed, "-", tool.name), func(t *testing.T) { judge.play(t, tool, seed) })
+	}
+
+	t.Logf("of %d upgrades, %d were rejected; unknown: %v", histories, judge.rejected, judge.unknown)
+	if judge.unknown[administrator] > mostUnknown || judge.unknown[viewer] > mostUnknown {
+		t.Errorf("want at most %d unknown", mostUnknown)
+	}
+}
