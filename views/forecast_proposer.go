@@ -27,7 +27,7 @@ func (e *Env) NewProposer(ctx context.Context, files []manifests.Manifest, names
 		return m.Object.GetKind() != "CustomResourceDefinition"
 	})
 
-	p := &forecast.Proposer{Hub: e.Hub, Hints: hints, ReadsSecrets: true}
+	p := &forecast.Proposer{Hub: e.Hub, Served: known, Hints: hints, ReadsSecrets: true}
 	p.Hints.Release.Namespace = namespace
 	p.IsServerNewer = sync.OnceValue(func() bool { return e.mayBeNewerServer(ctx) })
 

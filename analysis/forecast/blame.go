@@ -2,6 +2,7 @@ package forecast
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"unicode"
@@ -9,6 +10,7 @@ import (
 	"fathom/analysis/diagnosis"
 	"fathom/internal/diff/edits"
 	"fathom/internal/manifests"
+	"fathom/watchers/kinds"
 )
 
 // editsOf returns nil for a creation or a deletion.
@@ -46,7 +48,8 @@ var kindsBehind = map[string][]string{
 func (c *comparer) blame(check diagnosis.Check) (closest Change, blame Blame) {
 	best := -1
 
-	for i, change := range c.changes {
+	for _, i := range c.suspects(check) {
+		change := c.changes[i]
 		field, score := likeliestField(c.edits[i], check.Cause, check.Why)
 		if change.Before == nil || change.After == nil {
 			score = 3
@@ -58,6 +61,30 @@ func (c *comparer) blame(check diagnosis.Check) (closest Change, blame Blame) {
 	}
 
 	return closest, blame
+}
+
+// suspects returns the positions of the changes that a check names or depends on or, if there are none, of all.
+func (c *comparer) suspects(check diagnosis.Check) (all []int) {
+	for _, name := range slices.Concat([]kinds.ObjectName{check.Culprit, check.Object, c.makers[check.Object]}, check.Affects, c.before.reliesOn[check.Object]) {
+		if i, isChanged := c.at[name]; isChanged {
+			all = append(all, i)
+		}
+	}
+	for _, kind := range kindsBehind[check.Cause] {
+		all = append(all, c.byKind[kind]...)
+	}
+	for word := range wordsOf(check.Why) {
+		all = append(all, c.byName[word]...)
+	}
+
+	if len(all) == 0 {
+		for i := range c.changes {
+			all = append(all, i)
+		}
+	}
+
+	slices.Sort(all)
+	return slices.Compact(all)
 }
 
 func (c *comparer) closeness(change Change, check diagnosis.Check) int {
@@ -122,15 +149,25 @@ func blameOn(c Change, field string) Blame {
 
 // mentions reports whether a text has a name as a whole word.
 func mentions(text, name string) bool {
-	endsWord := func(r rune) bool {
-		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-_.", r)
-	}
-
-	for word := range strings.FieldsFuncSeq(text, endsWord) {
-		if name != "" && strings.TrimSuffix(word, ".") == name {
+	for word := range wordsOf(text) {
+		if name != "" && word == name {
 			return true
 		}
 	}
 
 	return false
+}
+
+func wordsOf(text string) iter.Seq[string] {
+	endsWord := func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-_.", r)
+	}
+
+	return func(yield func(string) bool) {
+		for word := range strings.FieldsFuncSeq(text, endsWord) {
+			if !yield(strings.TrimSuffix(word, ".")) {
+				return
+			}
+		}
+	}
 }

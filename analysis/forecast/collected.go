@@ -74,10 +74,6 @@ func (p *Proposer) findCollected(ctx context.Context, changes []Change) (all []C
 }
 
 func (p *Proposer) listOwned(ctx context.Context, namespaces sets.Set[string]) (all []owned, unread error) {
-	known, err := p.Hub.Resources(ctx)
-	if err != nil {
-		return nil, err
-	}
 	if namespaces.Has("") {
 		namespaces = sets.New("")
 	}
@@ -90,7 +86,7 @@ func (p *Proposer) listOwned(ctx context.Context, namespaces sets.Set[string]) (
 	}
 
 	var listings []*listing
-	for _, resource := range known.List {
+	for _, resource := range p.Served.List {
 		if kind := resource.GVK().GroupKind().String(); ownedKinds.Has(kind) || secretMakers[kind] != nil {
 			for _, namespace := range sets.List(namespaces) {
 				listings = append(listings, &listing{of: kinds.Resource{GVR: resource.GVR(), Kind: resource.Kind, Namespaced: true}, namespace: namespace})

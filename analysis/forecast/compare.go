@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/analysis/diagnosis"
@@ -72,14 +73,30 @@ type comparer struct {
 	makers        map[kinds.ObjectName]kinds.ObjectName
 	before, after checks
 	supplierOf    func(kinds.ObjectName) string
+
+	// These have positions in changes.
+	at             map[kinds.ObjectName]int
+	byKind, byName map[string][]int
+
+	createsWorkload bool
+	operated        []*unstructured.Unstructured
 }
 
 func newComparer(
 	changes []Change, outcome projection.Outcome, after, before []diagnosis.Check, supplierOf func(kinds.ObjectName) string,
 ) *comparer {
 	c := &comparer{changes: changes, rollouts: outcome.Rollouts, makers: outcome.Makers, before: indexChecks(before), after: indexChecks(after), supplierOf: supplierOf}
-	for _, change := range changes {
+	c.at, c.byKind, c.byName = map[kinds.ObjectName]int{}, map[string][]int{}, map[string][]int{}
+
+	for i, change := range changes {
+		name := change.Name()
+		c.at[name], c.byKind[name.Kind], c.byName[name.Name] = i, append(c.byKind[name.Kind], i), append(c.byName[name.Name], i)
 		c.edits = append(c.edits, editsOf(change))
+
+		c.createsWorkload = c.createsWorkload || change.Before == nil && name.Group == "apps"
+		if change.After != nil && isOperated(change.After) {
+			c.operated = append(c.operated, change.After)
+		}
 	}
 
 	return c
@@ -155,12 +172,8 @@ func (c *comparer) findingOf(check diagnosis.Check) Finding {
 
 // isInstalling reports whether an object is created together with a workload.
 func (c *comparer) isInstalling(object kinds.ObjectName) bool {
-	creates := func(matches func(kinds.ObjectName) bool) bool {
-		return slices.ContainsFunc(c.changes, func(change Change) bool { return change.Before == nil && matches(change.Name()) })
-	}
-
-	isNew := creates(func(name kinds.ObjectName) bool { return name == object })
-	return isNew && creates(func(name kinds.ObjectName) bool { return name.Group == "apps" })
+	i, isChanged := c.at[object]
+	return isChanged && c.changes[i].Before == nil && c.createsWorkload
 }
 
 func distinct(lists ...[]kinds.ObjectName) []kinds.ObjectName {

@@ -162,7 +162,8 @@ func (f *forecaster) forecast(ctx context.Context, depth projection.Options) *Re
 	after := projection.NewState(f.group, f.base, f.before.Now())
 	defer after.Close()
 
-	supplier := func(name kinds.ObjectName) string { return f.supplierOf(ctx, after, name) }
+	known := f.newSuppliers(after)
+	supplier := func(name kinds.ObjectName) string { return known.of(ctx, name) }
 	depth.Secrets, depth.IsSupplied = f.comparison.Secrets, func(name kinds.ObjectName) bool { return supplier(name) != "" }
 
 	outcome := projection.Project(ctx, f.before, after, f.changes, depth)

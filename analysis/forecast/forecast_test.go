@@ -101,7 +101,10 @@ func play(t *testing.T, sections map[string]string) string {
 }
 
 func proposerFor(t *testing.T, hub *watchers.Hub, sections map[string]string) *Proposer {
-	p := &Proposer{Hub: hub, Deletes: sections["delete"] != "", ReadsSecrets: true, NoDryRuns: "no API server"}
+	known, err := hub.Resources(t.Context())
+	must(t, err)
+
+	p := &Proposer{Hub: hub, Served: known, Deletes: sections["delete"] != "", ReadsSecrets: true, NoDryRuns: "no API server"}
 	p.Hints.Release.Namespace = "shop"
 
 	p.Locate = func(m manifests.Manifest) (kinds.Resource, string, error) {

@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/analysis/helm"
+	"fathom/cluster"
 	"fathom/internal/applier"
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
@@ -31,6 +32,8 @@ import (
 // Proposer finds out what a tool would do with some manifests. Use it once.
 type Proposer struct {
 	Hub *watchers.Hub
+	// Served is what discovery says.
+	Served *cluster.Resources
 	// Locate returns the resource of a manifest, and its namespace if it has one. It may fail with [manifests.ErrNoKind].
 	Locate func(manifests.Manifest) (_ kinds.Resource, namespace string, _ error)
 
@@ -47,11 +50,11 @@ type Proposer struct {
 	// ReadsSecrets allows to read the Secrets that change, and the record of a Helm release that the user has not named.
 	ReadsSecrets bool
 
-	all     []*proposal
-	tools   []applier.Tool
-	release release
-	missing sets.Set[string] // namespaces
-	served  memo.Map[schema.GroupVersionResource, bool]
+	all      []*proposal
+	tools    []applier.Tool
+	release  release
+	missing  sets.Set[string] // namespaces
+	versions memo.Map[schema.GroupVersionResource, bool]
 
 	hasFailed atomic.Bool // a dry run
 	mu        sync.Mutex

@@ -98,8 +98,7 @@ func holdsSecret(c Change) bool {
 
 // whyUnserved is for a kind or a version that the cluster lacks. Helm maps all kinds before it applies any.
 func (p *Proposer) whyUnserved(ctx context.Context, one *proposal) (r rejection, isUnserved bool) {
-	known, err := p.Hub.Resources(ctx)
-	if err != nil || !one.isUnknownKind && p.servesVersion(ctx, known, one) {
+	if !one.isUnknownKind && p.servesVersion(ctx, one) {
 		return r, false
 	}
 
@@ -112,9 +111,9 @@ func (p *Proposer) whyUnserved(ctx context.Context, one *proposal) (r rejection,
 	}
 
 	switch {
-	case slices.ContainsFunc(known.Partial, func(f cluster.GroupFailure) bool { return f.GroupVersion == version.String() }):
+	case slices.ContainsFunc(p.Served.Partial, func(f cluster.GroupFailure) bool { return f.GroupVersion == version.String() }):
 		r.doubt = "the discovery of that group has failed"
-	case !p.Hub.Offers().Has(watchers.APIServer) && (known.Incomplete || !isCustom):
+	case !p.Hub.Offers().Has(watchers.APIServer) && (p.Served.Incomplete || !isCustom):
 		r.doubt = "the saved state may lack the kind"
 	case isCustom && p.tools[0].IsHelm() && !p.release.exists:
 		r.doubt = "the chart's crds/ may have it (render it with --include-crds)"
@@ -124,11 +123,11 @@ func (p *Proposer) whyUnserved(ctx context.Context, one *proposal) (r rejection,
 }
 
 // servesVersion costs a request for a version other than the preferred one, because discovery only keeps that.
-func (p *Proposer) servesVersion(ctx context.Context, known *cluster.Resources, one *proposal) bool {
+func (p *Proposer) servesVersion(ctx context.Context, one *proposal) bool {
 	gvr := one.Of.GVR
 
-	isServed, _ := p.served.Get(gvr, func() (bool, error) {
-		preferred, isKnown := known.Find(gvr.GroupResource())
+	isServed, _ := p.versions.Get(gvr, func() (bool, error) {
+		preferred, isKnown := p.Served.Find(gvr.GroupResource())
 		isRedefined := slices.ContainsFunc(p.all, func(other *proposal) bool { return other.name.Name == gvr.GroupResource().String() })
 		if !isKnown || isRedefined || preferred.Version == gvr.Version || !p.Hub.Offers().Has(watchers.APIServer) {
 			return true, nil

@@ -9,11 +9,14 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/analysis/diagnosis"
 	"fathom/analysis/needs"
 	"fathom/internal/coverage"
+	"fathom/internal/manifests"
+	"fathom/internal/memo"
 	"fathom/internal/ownership"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
@@ -41,24 +44,57 @@ func isOperated(o *unstructured.Unstructured) bool {
 
 func called(o *unstructured.Unstructured) string { return o.GetKind() + " " + o.GetName() }
 
-// supplierOf names what may yet create or complete an object, or returns "".
-func (f *forecaster) supplierOf(ctx context.Context, after watchers.Reader, name kinds.ObjectName) string {
+// suppliers knows what may yet create or complete an object. It lists each kind once, so it misses later changes of its state.
+type suppliers struct {
+	before, after watchers.Reader
+	changed       []*unstructured.Unstructured // only those that can supply anything
+	hooks         []manifests.Manifest
+	names         memo.Map[nameList, sets.Set[string]]
+}
+
+type nameList struct {
+	isAfter         bool
+	kind, namespace string
+}
+
+func (f *forecaster) newSuppliers(after watchers.Reader) *suppliers {
+	s := &suppliers{before: f.before, after: after, hooks: f.Hooks}
+
+	for _, c := range f.changes {
+		o := c.After
+		if o == nil {
+			continue
+		}
+
+		isActive := slices.Contains([]string{"Role", "ClusterRole", "Job", "Ingress"}, o.GetKind()) || o.GetAnnotations()[servingCertificate] != ""
+		if isActive || isOperated(o) || secretMakers[kindOf(o)] != nil {
+			s.changed = append(s.changed, o)
+		}
+	}
+
+	return s
+}
+
+const servingCertificate = "service.beta.openshift.io/serving-cert-secret-name"
+
+// of names the supplier of an object, or returns "".
+func (s *suppliers) of(ctx context.Context, name kinds.ObjectName) string {
 	if !slices.Contains([]string{"Secret", "ConfigMap", "Service", "ServiceAccount", "PersistentVolumeClaim"}, name.Kind) {
 		return ""
 	}
 
 	ctx = coverage.Untracked(ctx)
-	existed, exists := isListed(ctx, f.before, name), isListed(ctx, after, name)
+	existed, exists := s.isListed(ctx, false, name), s.isListed(ctx, true, name)
 
 	// A new Secret may be an empty one that a program fills.
 	isAwaited := !existed && (!exists || name.Kind == "Secret")
 
-	for _, c := range f.changes {
-		if o := c.After; o != nil && isBeside(o, name) && (makesSecret(o, name) || isAwaited && mayCreate(o, name)) {
+	for _, o := range s.changed {
+		if isBeside(o, name) && (makesSecret(o, name) || isAwaited && mayCreate(o, name)) {
 			return describeSupplier(o)
 		}
 	}
-	for _, hook := range f.Hooks {
+	for _, hook := range s.hooks {
 		o := hook.Object
 		if isItself := o.GetKind() == name.Kind && o.GetName() == name.Name; isItself || makesSecret(o, name) || isAwaited && mayCreate(o, name) {
 			return "the hook " + called(o)
@@ -68,7 +104,7 @@ func (f *forecaster) supplierOf(ctx context.Context, after watchers.Reader, name
 	if exists || name.Kind != "Secret" {
 		return ""
 	}
-	return findSecretMaker(ctx, after, name)
+	return findSecretMaker(ctx, s.after, name)
 }
 
 func isBeside(o *unstructured.Unstructured, name kinds.ObjectName) bool {
@@ -88,11 +124,18 @@ func describeSupplier(o *unstructured.Unstructured) string {
 	}
 }
 
-func isListed(ctx context.Context, r watchers.Reader, name kinds.ObjectName) (found bool) {
-	query := watchers.Query{GVR: needs.ResourceOf(name.Kind), Namespace: name.Namespace}
-	r.List(ctx, query, watchers.AsMetas(func(m *kinds.Meta) { found = found || m.Name == name.Name }))
+func (s *suppliers) isListed(ctx context.Context, isAfter bool, name kinds.ObjectName) bool {
+	names, _ := s.names.Get(nameList{isAfter, name.Kind, name.Namespace}, func() (sets.Set[string], error) {
+		r, found := s.before, sets.New[string]()
+		if isAfter {
+			r = s.after
+		}
 
-	return found
+		r.List(ctx, watchers.Query{GVR: needs.ResourceOf(name.Kind), Namespace: name.Namespace}, watchers.AsMetas(func(m *kinds.Meta) { found.Insert(m.Name) }))
+		return found, nil
+	})
+
+	return names.Has(name.Name)
 }
 
 func makesSecret(o *unstructured.Unstructured, name kinds.ObjectName) bool {
@@ -107,7 +150,7 @@ func makesSecret(o *unstructured.Unstructured, name kinds.ObjectName) bool {
 		issuer := cmp.Or(notes["cert-manager.io/cluster-issuer"], notes["cert-manager.io/issuer"], notes["kubernetes.io/tls-acme"])
 		return issuer != "" && mentions(fmt.Sprint(watchers.ObjectsAt(o.Object, "spec", "tls")), name.Name)
 	default:
-		return notes["service.beta.openshift.io/serving-cert-secret-name"] == name.Name
+		return notes[servingCertificate] == name.Name
 	}
 }
 
@@ -169,8 +212,8 @@ func recreatorOf(c Change) string {
 func (c *comparer) operatorBehind(check diagnosis.Check) string {
 	lacksPods := check.Cause == diagnosis.NoReadyPod && len(check.Affects) == 0 || check.Cause == "no pods" || check.Cause == "no endpoint"
 
-	for _, change := range c.changes {
-		if o := change.After; lacksPods && o != nil && isOperated(o) && isBeside(o, check.Object) {
+	for _, o := range c.operated {
+		if lacksPods && isBeside(o, check.Object) {
 			return called(o) + " may supply the pods"
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -148,7 +149,14 @@ func (o *Origin) listOwn(opt watchers.ListOptions) (page watchers.Page, err erro
 	own := o.own[opt.GVR.GroupResource()]
 	byName := func(a, b types.NamespacedName) int { return strings.Compare(a.String(), b.String()) }
 
-	for _, id := range slices.SortedFunc(maps.Keys(own), byName) {
+	// A forecast asks for each of thousands of objects by its name.
+	candidates := maps.Keys(own)
+	byFields, _ := fields.ParseSelector(opt.Fields) // as Filter has
+	if name, isNamed := byFields.RequiresExactMatch("metadata.name"); isNamed && opt.Namespace != "" {
+		candidates = slices.Values([]types.NamespacedName{{Namespace: opt.Namespace, Name: name}})
+	}
+
+	for _, id := range slices.SortedFunc(candidates, byName) {
 		if own[id] == nil || !watchers.Selects(opt.Namespace, id.Namespace) {
 			continue
 		}

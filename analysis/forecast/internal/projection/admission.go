@@ -67,11 +67,10 @@ func daemonTolerations(hostNetwork bool) (all []corev1.Toleration) {
 
 // admit finds out what admission and the kubelet make of the template.
 func (r *plan) admit(ctx context.Context) {
-	if r.next = r.podOf(&r.is.Spec.Template); r.is.Desired() == 0 {
+	if r.is.Desired() == 0 {
 		return
 	}
 
-	r.findLack(ctx)
 	if refusal := r.admission.Check(ctx, r.next); refusal.Why != "" {
 		r.refusal = "forbidden: " + refusal.Why
 	}
@@ -87,18 +86,23 @@ func (r *plan) admit(ctx context.Context) {
 	}
 }
 
-func (r *plan) findLack(ctx context.Context) {
-	pod := r.next.DeepCopy()
-	for _, claim := range r.is.Spec.VolumeClaimTemplates {
-		pod.Spec.Volumes = only(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Name != claim.Name })
-	}
+// findLacks checks all templates together, so that they share their reads.
+func (p *projector) findLacks(ctx context.Context, plans []*plan) {
+	plans = only(plans, func(r *plan) bool { return r.is.Desired() > 0 })
 
 	var templates needs.Templates
-	templates.AddWithSecretKeys(pod, r.Secrets.Has)
+	for _, r := range plans {
+		pod := r.next.DeepCopy()
+		for _, claim := range r.is.Spec.VolumeClaimTemplates {
+			pod.Spec.Volumes = only(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Name != claim.Name })
+		}
+		templates.AddWithSecretKeys(pod, p.Secrets.Has)
+	}
 
-	unmet := only(needs.Check(ctx, r.after, templates)[0].Unmet, func(p needs.Problem) bool { return !r.IsSupplied(p.Object) })
-	if len(unmet) > 0 {
-		r.lack = needs.Describe(unmet)
+	for i, report := range needs.Check(ctx, p.after, templates) {
+		if unmet := only(report.Unmet, func(problem needs.Problem) bool { return !p.IsSupplied(problem.Object) }); len(unmet) > 0 {
+			plans[i].lack = needs.Describe(unmet)
+		}
 	}
 }
 

@@ -92,6 +92,11 @@ func (p *projector) planRollouts(ctx context.Context, changes []Change) (plans [
 		remove()
 	}
 
+	for _, r := range plans {
+		r.next = r.podOf(&r.is.Spec.Template)
+	}
+	p.findLacks(ctx, plans)
+
 	run.Each(ctx, p.after.Group(), p.after.ListsAtOnce(), plans, func(r *plan) {
 		r.isCurrent = r.findCurrent(ctx)
 		r.findNodes(ctx)

@@ -20,7 +20,7 @@ import (
 )
 
 func (p *projector) rollOut(ctx context.Context, plans []*plan) {
-	if slices.ContainsFunc(plans, func(r *plan) bool { return r.next == nil }) { // it was cancelled
+	if slices.ContainsFunc(plans, func(r *plan) bool { return r.isCurrent == nil }) { // it was cancelled
 		return
 	}
 	p.readPlacer(ctx, plans)
