@@ -1,6 +1,9 @@
 package manifests
 
 import (
+	"reflect"
+	"slices"
+
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -28,8 +31,13 @@ func Edits(before, after *unstructured.Unstructured) []edits.Edit {
 		return o
 	}
 
-	return edits.Between(bare(before).Object, bare(after).Object)
+	// The API server stores no difference between an empty list and none.
+	return slices.DeleteFunc(edits.Between(bare(before).Object, bare(after).Object), func(e edits.Edit) bool {
+		return isNoList(reflect.ValueOf(e.Was)) && isNoList(reflect.ValueOf(e.Is))
+	})
 }
+
+func isNoList(v reflect.Value) bool { return !v.IsValid() || v.Kind() == reflect.Slice && v.Len() == 0 }
 
 var strictDecoder = serializer.NewCodecFactory(scheme.Scheme, serializer.EnableStrict).UniversalDeserializer()
 
