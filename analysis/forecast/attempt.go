@@ -53,11 +53,11 @@ func (p *Proposer) applyPastFlags(ctx context.Context, one *proposal, tool appli
 
 		flag := applier.FlagAgainst(err)
 		isLast := flag == "" || slices.Contains(lifted, flag)
+		one.After = tool.Intend(one.object)
+		applier.GuessDefaults(one.object, one.After)
+
+		one.rejections = append(one.rejections, p.rejectionOf(one, tool, err))
 		if isLast {
-			one.After = tool.Intend(one.object)
-			applier.GuessDefaults(one.object, one.After)
-		}
-		if one.rejections = append(one.rejections, p.rejectionOf(one, tool, err)); isLast {
 			return
 		}
 
@@ -68,7 +68,8 @@ func (p *Proposer) applyPastFlags(ctx context.Context, one *proposal, tool appli
 // try only fails with a rejection. It sends no dry run for an object that stays as it is.
 func (p *Proposer) try(ctx context.Context, one *proposal, tool applier.Tool) (applier.Outcome, error) {
 	simulated, rejected := tool.Apply(one.object, applier.Simulate)
-	if isRefusal(rejected) || rejected == nil && one.isUnchangedBy(simulated) {
+	staysAsItIs := rejected == nil && one.isUnchangedBy(simulated)
+	if staysAsItIs || isRefusal(rejected) {
 		return simulated, rejected
 	}
 
@@ -186,7 +187,8 @@ func differ(a, b applier.Outcome) bool {
 // doubtRejections is for a tool that accepts the object in a simulation. That says nothing of a rejection which none shows.
 func (one *proposal) doubtRejections(accepting applier.Tool, isSimulated bool) {
 	for i, r := range one.rejections {
-		if r.doubt == "" && (isSimulated || r.isOfTool) {
+		dependsOnTool := isSimulated || r.isOfTool
+		if dependsOnTool && r.doubt == "" {
 			one.rejections[i].doubt = accepting.Title + " would accept it (pass --applier)"
 		}
 	}

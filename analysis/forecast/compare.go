@@ -93,7 +93,9 @@ func newComparer(
 		c.at[name], c.byKind[name.Kind], c.byName[name.Name] = i, append(c.byKind[name.Kind], i), append(c.byName[name.Name], i)
 		c.edits = append(c.edits, editsOf(change))
 
-		c.createsWorkload = c.createsWorkload || change.Before == nil && name.Group == "apps"
+		if change.Before == nil && name.Group == "apps" {
+			c.createsWorkload = true
+		}
 		if change.After != nil && isOperated(change.After) {
 			c.operated = append(c.operated, change.After)
 		}

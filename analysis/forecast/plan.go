@@ -54,7 +54,8 @@ func (p *Proposer) complete(ctx context.Context, plan *Plan) {
 	plan.Intended = slices.Concat(namespaces, plan.Intended, plan.dropped)
 	plan.Intended = append(plan.Intended, p.findCollected(ctx, plan.Intended)...)
 
-	if plan.Applied = plan.Intended; plan.IsRejected {
+	plan.Applied = plan.Intended
+	if plan.IsRejected {
 		plan.Applied = p.halfApplied(plan, namespaces)
 		plan.Applied = append(plan.Applied, p.findCollected(ctx, plan.Applied)...)
 	}
@@ -175,7 +176,8 @@ func (r *Result) addIntended(intended *Result) {
 		}
 	}
 	for _, f := range intended.Findings {
-		if f.Stage = OnceAccepted; !now.Has(key{f.Category, f.Object, f.Cause}) {
+		if !now.Has(key{f.Category, f.Object, f.Cause}) {
+			f.Stage = OnceAccepted
 			r.Findings = append(r.Findings, f)
 		}
 	}

@@ -269,8 +269,8 @@ func (one *proposal) findings() (all []Finding) {
 		if one.isUnread {
 			f.Category, f.Severity, f.Cause = Unread, finding.Warning, "unread"
 		} else {
-			field, score := likeliestField(editsOf(one.Change), "", r.why)
-			if f.Blame = blameOn(one.Change, ""); score > 0 {
+			f.Blame = blameOn(one.Change, "")
+			if field, score := likeliestField(editsOf(one.Change), "", r.why); score > 0 {
 				f.Field = field
 			}
 		}

@@ -155,7 +155,8 @@ func (r *forecastReport) grouped() (groups []alikeFindings) {
 		}
 
 		group := &groups[at[key]]
-		if group.subjects = append(group.subjects, f.subject); !slices.Contains(group.blames, f.blame) {
+		group.subjects = append(group.subjects, f.subject)
+		if !slices.Contains(group.blames, f.blame) {
 			group.blames = append(group.blames, f.blame)
 		}
 	}

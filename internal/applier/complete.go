@@ -100,7 +100,8 @@ func GuessDefaults(o Object, after *unstructured.Unstructured) (isUnsure bool) {
 	var kept []edits.Edit
 	for _, edit := range manifests.Edits(o.Live, after) {
 		isUnchanged := previous != nil && reflect.DeepEqual(edits.At(previous.Object, edit.Path), edits.At(o.Manifest.Object, edit.Path))
-		if isInList(edit, o.Live) && edit.OnlyRemovesFields() && (isUnchanged || previous == nil) {
+		mayBeUnchanged := isUnchanged || previous == nil
+		if mayBeUnchanged && isInList(edit, o.Live) && edit.OnlyRemovesFields() {
 			kept = append(kept, edit)
 		}
 	}

@@ -145,10 +145,11 @@ func conflictsOnlyInLists(err error, live *unstructured.Unstructured) bool {
 }
 
 func checkPreconditions(r Request, merged *unstructured.Unstructured) error {
-	if unknown := manifests.UnknownFields(merged); r.IsStrict && r.PatchType != types.ApplyPatchType {
-		// Those of the live object are from a newer API server.
-		known := manifests.UnknownFields(r.Live)
-		if unknown = slices.DeleteFunc(unknown, func(field string) bool { return slices.Contains(known, field) }); len(unknown) > 0 {
+	if r.IsStrict && r.PatchType != types.ApplyPatchType {
+		ofNewerServer := manifests.UnknownFields(r.Live)
+		unknown := slices.DeleteFunc(manifests.UnknownFields(merged), func(field string) bool { return slices.Contains(ofNewerServer, field) })
+
+		if len(unknown) > 0 {
 			return apierrors.NewBadRequest("strict decoding error: " + strings.Join(unknown, ", "))
 		}
 	}

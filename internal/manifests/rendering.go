@@ -16,7 +16,7 @@ func (m Manifest) IsRendered() bool { return m.Template != "" }
 
 // IsChartCRD reports whether the manifest is from the directory crds/ of a chart. Those are no part of a release.
 func (m Manifest) IsChartCRD() bool {
-	return strings.Contains(m.Template, "/crds/") && !strings.Contains(m.Template, "/templates/") || strings.HasPrefix(m.Template, "crds/")
+	return strings.Contains("/"+m.Template, "/crds/") && !strings.Contains(m.Template, "/templates/")
 }
 
 // IsHelmHook reports whether Helm keeps the object out of a release.
@@ -51,7 +51,8 @@ func (f *templateFinder) at(start int) string {
 
 // isChartFile tells Helm's comment from one that credits a web page.
 func isChartFile(name string) bool {
-	return (strings.Contains(name, "/templates/") || strings.Contains(name, "crds/")) && !strings.Contains(name, "://")
+	isInChart := strings.Contains(name, "/templates/") || strings.Contains(name, "crds/")
+	return isInChart && !strings.Contains(name, "://")
 }
 
 // isPullReport recognises the lines "Pulled:" and "Digest:", which Helm writes before a chart from an OCI registry.

@@ -38,7 +38,9 @@ func (p *projector) doubtAdmission(ctx context.Context) {
 	for _, configuration := range configurations {
 		for _, hook := range configuration.Webhooks {
 			isOfPods := slices.ContainsFunc(hook.Rules, matchesNewPods)
-			if hasWebhooks = hasWebhooks || isOfPods; isOfPods && asksForUser(fmt.Sprint(hook.MatchConditions)) {
+			hasWebhooks = hasWebhooks || isOfPods
+
+			if isOfPods && asksForUser(fmt.Sprint(hook.MatchConditions)) {
 				discerning = append(discerning, "webhook "+hook.Name)
 			}
 		}

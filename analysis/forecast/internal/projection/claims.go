@@ -107,7 +107,8 @@ func (p *projector) mayMatch(ctx context.Context, claim *corev1.PersistentVolume
 		if v.Status.Phase == "" || v.Status.Phase == corev1.VolumePending { // a new one
 			v.Status.Phase = corev1.VolumeAvailable
 		}
-		return (claim.Spec.VolumeName == "" || v.Name == claim.Spec.VolumeName) && volume.CheckAccessModes(claim, v)
+		isAllowed := claim.Spec.VolumeName == "" || v.Name == claim.Spec.VolumeName
+		return isAllowed && volume.CheckAccessModes(claim, v)
 	})
 
 	const delaysBinding, hasAttributesClasses = false, true

@@ -79,7 +79,8 @@ func (s State) Lay(c Change, version *unstructured.Unstructured) {
 	o.SetCreationTimestamp(s.written())
 	o.SetManagedFields([]metav1.ManagedFieldsEntry{{Time: new(s.written())}})
 
-	if was := c.Before; was != nil && (version == was || !c.IsRecreated) {
+	keepsIdentity := version == c.Before || !c.IsRecreated
+	if was := c.Before; was != nil && keepsIdentity {
 		o.SetUID(was.GetUID())
 		o.SetGeneration(was.GetGeneration())
 		if created := was.GetCreationTimestamp(); created.Time.Before(s.written().Time) {

@@ -45,7 +45,9 @@ func (p *projector) rollOut(ctx context.Context, plans []*plan) {
 		if r.Creates && r.untried != "" {
 			p.Unchecked.Insert("admission webhooks and policies for new pods (" + r.untried + ")")
 		}
-		isTriedAsCaller = isTriedAsCaller || r.Creates && r.untried == "" && !r.IsRefused && r.of.Kind != "Pod"
+		if r.Creates && r.untried == "" && !r.IsRefused && r.of.Kind != "Pod" {
+			isTriedAsCaller = true
+		}
 
 		r.writeStatus()
 		p.Rollouts[r.id()] = r.Rollout

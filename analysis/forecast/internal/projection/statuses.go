@@ -64,7 +64,8 @@ func (p *projector) mayBeServed(ctx context.Context, in *networkingv1.Ingress) b
 	classes, _ := watchers.ListTyped[*networkingv1.IngressClass](ctx, p.after, "")
 	if slices.ContainsFunc(classes, func(class *networkingv1.IngressClass) bool {
 		isDefault := class.Annotations[networkingv1.AnnotationIsDefaultIngressClass] == "true"
-		return class.Name == classOf(in) || isDefault && classOf(in)+in.Annotations[classAnnotation] == ""
+		takesDefault := isDefault && classOf(in)+in.Annotations[classAnnotation] == ""
+		return takesDefault || class.Name == classOf(in)
 	}) {
 		return true
 	}
