@@ -17,7 +17,7 @@ import (
 
 var (
 	// echoed is an object that the API server repeats in an error, with everything that is secret in it.
-	echoed = regexp.MustCompile(`(?:Invalid value: )?"\{(?:[^"\\]|\\.)*"?(?:: )?`)
+	echoed = regexp.MustCompile(`(?:Invalid value: )?"(?:\{|map\[)(?:[^"\\]|\\.)*"?(?:: )?`)
 	// mistyped is what it says about a value of the wrong type.
 	mistyped = regexp.MustCompile(`json: cannot unmarshal (\w+) into Go struct field (?:[A-Z]\w*\.)?(\S+) of type (\S+)`)
 )

@@ -25,6 +25,7 @@ func TestErrorsDoNotRepeatObjects(t *testing.T) {
 		t.Error("the reason is lost")
 	}
 	for message, want := range map[string]string{
+		`Invalid value: "map[stringData:map[a:x]y pw:hunter2]]": strict decoding error: unknown field "Type"`:                                          `strict decoding error: unknown field "Type"`,
 		`Job.batch "x" is invalid: spec.template: Invalid value: {"Spec":{"Env":[{"Name":"DB_PASSWORD","Value":"aHVudGVyMg=="}]}}: field is immutable`: `Job.batch "x" is invalid: spec.template: field is immutable`,
 		`Db "x" is invalid: spec.adminPassword: Invalid value: "aHVudGVyMg": should be at least 12 chars long`:                                         `Db "x" is invalid: spec.adminPassword is invalid: should be at least 12 chars long`,
 		`Service "x" is invalid: spec.ports[0].port: Invalid value: 70000: must be between 1 and 65535`:                                                `Service "x" is invalid: spec.ports[0].port: Invalid value: 70000: must be between 1 and 65535`,
