@@ -1,8 +1,10 @@
 package forecast
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -13,6 +15,7 @@ import (
 	"fathom/internal/applier"
 	"fathom/internal/diff/edits"
 	"fathom/internal/manifests"
+	"fathom/internal/mask"
 	"fathom/watchers"
 )
 
@@ -22,7 +25,10 @@ func (p *Proposer) attempt(ctx context.Context, one *proposal) error {
 		return nil
 	}
 
-	tool := p.tools[0]
+	tool := p.toolFor(one)
+	if !p.Hub.Offers().Has(watchers.APIServer) && one.Before != nil {
+		p.guessMaskedValues(one, tool)
+	}
 	if !tool.KnowsPrevious(one.object) {
 		p.note("fields that the files drop from %s (no field manager is recorded)", one.object.Manifest)
 	}
@@ -38,6 +44,43 @@ func (p *Proposer) attempt(ctx context.Context, one *proposal) error {
 	one.isChanged = (one.Before == nil) != (one.After == nil) || one.IsRecreated || len(editsOf(one.Change)) > 0
 
 	return nil
+}
+
+// toolFor takes an input without --release as the renderings of as many releases as its objects belong to.
+func (p *Proposer) toolFor(one *proposal) applier.Tool {
+	tool := p.tools[0]
+	if p.Hints.IsExplicit() || !tool.IsHelm() || one.Before == nil {
+		return tool
+	}
+
+	own := applier.Infer(p.Hints, []applier.Object{one.object})[0]
+	if own.Release.Name == "" || own.Release == tool.Release {
+		return tool
+	}
+
+	p.note("%s as a part of release "+tool.Release.Name+", because that belongs to release "+own.Release.Name, one.object.Manifest)
+	return own
+}
+
+// guessMaskedValues takes what a dump has masked to be what the previous manifest says or, without one, the new.
+func (p *Proposer) guessMaskedValues(one *proposal, tool applier.Tool) {
+	known := one.object
+	known.Manifest = cmp.Or(known.Base, known.Manifest)
+
+	live := manifests.WithDefaults(one.Before).DeepCopy()
+	masked := slices.DeleteFunc(manifests.Edits(live, tool.Intend(known)), func(e edits.Edit) bool {
+		return e.Is == nil || !mask.Redacted(fmt.Sprint(e.Was))
+	})
+	if len(masked) == 0 {
+		return
+	}
+
+	edits.Force(live.Object, masked)
+	one.Before, one.object.Live = live, live
+
+	if one.object.Base == nil {
+		p.note("whether the values of %s change that are masked in the dump (see --base)", one.object.Manifest)
+	}
 }
 
 // applyPastFlags goes on after a refusal that a flag lifts, because another may lie behind it.
@@ -135,6 +178,11 @@ func (p *Proposer) whyUndecided(one *proposal, err error) string {
 func (p *Proposer) mayNeedOthers(one *proposal, err error) bool {
 	own, said := one.name, strings.ToLower(err.Error())
 
+	isTaken := strings.Contains(said, "already allocated") || strings.Contains(said, "exceeded quota")
+	if isTaken && p.Base != nil && p.tools[0].DeletesFirst() {
+		return true
+	}
+
 	return !apierrors.IsConflict(err) && slices.ContainsFunc(p.all, func(other *proposal) bool {
 		switch name := other.name; {
 		case name.Kind == "CustomResourceDefinition":
@@ -178,6 +226,15 @@ func simulate(tool applier.Tool, o applier.Object) (applier.Outcome, error) {
 	return tool.With(applier.ForceConflicts).With(applier.TakeOwnership).Apply(o, applier.Simulate)
 }
 
+func needsFlag(tool applier.Tool, o applier.Object, flag string) bool {
+	if flag == applier.ForceConflicts {
+		tool = tool.With(applier.TakeOwnership)
+	}
+
+	_, err := tool.Apply(o, applier.Simulate)
+	return applier.FlagAgainst(err) == flag
+}
+
 // differ ignores the metadata, where each tool leaves its own marks.
 func differ(a, b applier.Outcome) bool {
 	isElsewhere := func(e edits.Edit) bool { return e.Path[0] != "metadata" }
@@ -188,6 +245,10 @@ func differ(a, b applier.Outcome) bool {
 func (one *proposal) doubtRejections(accepting applier.Tool, isSimulated bool) {
 	for i, r := range one.rejections {
 		dependsOnTool := isSimulated || r.isOfTool
+		if r.flag != "" {
+			dependsOnTool = !needsFlag(accepting, one.object, r.flag)
+		}
+
 		if dependsOnTool && r.doubt == "" {
 			one.rejections[i].doubt = accepting.Title + " would accept it (pass --applier)"
 		}

@@ -50,11 +50,13 @@ type Proposer struct {
 	// ReadsSecrets allows to read the Secrets that change, and the record of a Helm release that the user has not named.
 	ReadsSecrets bool
 
-	all      []*proposal
-	tools    []applier.Tool
-	release  release
-	missing  sets.Set[string] // namespaces
-	versions memo.Map[schema.GroupVersionResource, bool]
+	all         []*proposal
+	tools       []applier.Tool
+	release     release
+	missing     sets.Set[string]     // namespaces
+	ofHooks     sets.Set[string]     // likewise
+	definitions map[string]*proposal // CRDs by name
+	versions    memo.Map[schema.GroupVersionResource, bool]
 
 	hasFailed atomic.Bool // a dry run
 	mu        sync.Mutex
@@ -70,6 +72,7 @@ type proposal struct {
 
 	isUnknownKind bool
 	isUnread      bool
+	isRepeated    bool
 	isChanged     bool
 	rejections    []rejection
 	// dependsOnTool says which other tool would store something else.
@@ -104,6 +107,16 @@ func (p *Proposer) apply(ctx context.Context, files []manifests.Manifest, plan *
 		return err
 	}
 
+	p.definitions = map[string]*proposal{}
+	for _, one := range p.all {
+		if one.name.Kind == "CustomResourceDefinition" {
+			p.definitions[one.name.Name] = one
+		}
+		if one.isRepeated {
+			p.note("the earlier manifests of %s, which is defined more than once (Helm may refuse that)", one.object.Manifest)
+		}
+	}
+
 	p.Hints.IsRendered = slices.ContainsFunc(files, manifests.Manifest.IsRendered)
 	p.chooseTools(ctx)
 	plan.Tools = p.tools
@@ -113,7 +126,7 @@ func (p *Proposer) apply(ctx context.Context, files []manifests.Manifest, plan *
 		return err
 	}
 
-	p.findMissingNamespaces(ctx)
+	p.findMissingNamespaces(ctx, files)
 	if err := p.each(ctx, p.all, p.attempt); err != nil {
 		return err
 	}
@@ -148,7 +161,7 @@ func (p *Proposer) locateAll(files []manifests.Manifest) (all []*proposal, _ err
 		}
 
 		if i, isRepeated := at[one.name]; isRepeated {
-			all[i] = one
+			all[i], one.isRepeated = one, true
 		} else {
 			at[one.name], all = len(all), append(all, one)
 		}
@@ -180,6 +193,10 @@ func (p *Proposer) locate(m manifests.Manifest) (*proposal, error) {
 
 func (p *Proposer) readToApply(ctx context.Context, one *proposal) error {
 	manifest := one.object.Manifest
+	if watchers.TextAt(manifest.Object, "sops", "mac") != "" {
+		one.isUnread, one.rejections = true, []rejection{{why: "No forecast, because the manifest is encrypted with SOPS."}}
+		return nil
+	}
 	if _, err := manifests.Typed(manifest); err != nil {
 		return fmt.Errorf("%s is not valid: %s", called(manifest), explainTypeError(err))
 	}

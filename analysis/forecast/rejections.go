@@ -16,6 +16,7 @@ import (
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/internal/finding"
+	"fathom/internal/manifests"
 	"fathom/internal/mask"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
@@ -26,6 +27,7 @@ type rejection struct {
 	why      string
 	doubt    string // why it may be applied after all
 	isEarly  bool   // the tool gives up before it has applied anything
+	flag     string // that lifts it
 	isOfTool bool   // it follows from how the tool applies, and not from the object alone
 }
 
@@ -43,16 +45,16 @@ func (p *Proposer) rejectionOf(one *proposal, tool applier.Tool, err error) reje
 	}
 
 	_, isSimulated := errors.AsType[simulatedError](err)
-	flag := applier.FlagAgainst(err)
-	if flag == applier.ForceConflicts {
+	r.flag = applier.FlagAgainst(err)
+	if r.flag == applier.ForceConflicts {
 		r.why = describeConflicts(tool, err)
 	}
 
 	switch {
-	case flag != "" && !p.Hints.IsExplicit():
-		r.doubt = "it may be applied with " + flag
-	case flag != "":
-		r.why += " To override that, pass " + flag + "."
+	case r.flag != "" && !p.Hints.IsExplicit():
+		r.doubt = "it may be applied with " + r.flag
+	case r.flag != "":
+		r.why += " To override that, pass " + r.flag + "."
 	case isSimulated && isUnknownField && p.IsServerNewer != nil && p.IsServerNewer():
 		r.doubt = "the API server may be newer than fathom, and know the field"
 	}
@@ -98,6 +100,9 @@ func holdsSecret(c Change) bool {
 
 // whyUnserved is for a kind or a version that the cluster lacks. Helm maps all kinds before it applies any.
 func (p *Proposer) whyUnserved(ctx context.Context, one *proposal) (r rejection, isUnserved bool) {
+	if _, isServed := p.Served.Find(one.Of.GVR.GroupResource()); !isServed && !one.isUnknownKind {
+		return p.whyDefinedTooLate(one)
+	}
 	if !one.isUnknownKind && p.servesVersion(ctx, one) {
 		return r, false
 	}
@@ -122,13 +127,39 @@ func (p *Proposer) whyUnserved(ctx context.Context, one *proposal) (r rejection,
 	return r, true
 }
 
+// whyDefinedTooLate is for a kind that only another of the manifests defines. kubectl and Helm look up all kinds before they apply any.
+func (p *Proposer) whyDefinedTooLate(one *proposal) (r rejection, isTooLate bool) {
+	tool, definition := p.tools[0], p.definitions[one.Of.GVR.GroupResource().String()]
+
+	switch {
+	case definition == nil || definition.Before != nil || tool.AwaitsCRDs():
+		return r, false
+	case !tool.IsHelm():
+		r.why = "Its CRD does not exist yet when kubectl looks up the kind. Apply the CRD first."
+	case !definition.object.IsChartCRD:
+		r.why, r.isEarly = "Its CRD does not exist yet when Helm looks up the kind. Install the CRD first, or from the chart's crds/.", true
+	case p.release.exists:
+		r.why, r.isEarly = "Its CRD does not exist, and helm upgrade installs nothing from crds/. Install the CRD first.", true
+	default:
+		return r, false
+	}
+
+	if len(p.tools) > 1 && !p.Hints.IsExplicit() {
+		r.doubt = "another tool may apply the CRD first (pass --applier)"
+	} else if !p.Hub.Offers().Has(watchers.APIServer) && p.Served.Incomplete {
+		r.doubt = "the saved state may lack the CRD"
+	}
+
+	return r, true
+}
+
 // servesVersion costs a request for a version other than the preferred one, because discovery only keeps that.
 func (p *Proposer) servesVersion(ctx context.Context, one *proposal) bool {
 	gvr := one.Of.GVR
 
 	isServed, _ := p.versions.Get(gvr, func() (bool, error) {
 		preferred, isKnown := p.Served.Find(gvr.GroupResource())
-		isRedefined := slices.ContainsFunc(p.all, func(other *proposal) bool { return other.name.Name == gvr.GroupResource().String() })
+		isRedefined := p.definitions[gvr.GroupResource().String()] != nil
 		if !isKnown || isRedefined || preferred.Version == gvr.Version || !p.Hub.Offers().Has(watchers.APIServer) {
 			return true, nil
 		}
@@ -141,7 +172,7 @@ func (p *Proposer) servesVersion(ctx context.Context, one *proposal) bool {
 }
 
 // findMissingNamespaces looks for those that neither the cluster nor the manifests have.
-func (p *Proposer) findMissingNamespaces(ctx context.Context) {
+func (p *Proposer) findMissingNamespaces(ctx context.Context, files []manifests.Manifest) {
 	wanted, present := sets.New[string](), sets.New("")
 
 	for _, one := range p.all {
@@ -153,7 +184,13 @@ func (p *Proposer) findMissingNamespaces(ctx context.Context) {
 		}
 	}
 
-	p.missing = sets.New[string]()
+	p.missing, p.ofHooks = sets.New[string](), sets.New[string]()
+	for _, m := range files {
+		if m.IsHook() && m.Object.GetKind() == "Namespace" {
+			p.ofHooks.Insert(m.Object.GetName())
+		}
+	}
+
 	for name := range wanted.Difference(present) {
 		if p.lacksNamespace(coverage.Untracked(ctx), name) {
 			p.missing.Insert(name)
@@ -178,6 +215,9 @@ func (p *Proposer) createNamespaces(plan *Plan) (all []Change) {
 		c := Change{Of: kinds.Resource{GVR: kinds.Namespaces(), Kind: "Namespace"}, After: namespace, From: first.From}
 		all = append(all, c)
 
+		if p.ofHooks.Has(name) {
+			continue
+		}
 		if p.mayCreateNamespace(name) {
 			plan.unchecked = append(plan.unchecked, "whether the missing Namespace "+name+" is created first, as by --create-namespace")
 			continue
@@ -194,7 +234,7 @@ func (p *Proposer) createNamespaces(plan *Plan) (all []Change) {
 }
 
 func (p *Proposer) mayCreateNamespace(name string) bool {
-	return slices.ContainsFunc(p.tools, func(t applier.Tool) bool {
+	return p.ofHooks.Has(name) || slices.ContainsFunc(p.tools, func(t applier.Tool) bool {
 		return t.CanCreateNamespace() && (!t.IsHelm() || name == t.Release.Namespace)
 	})
 }

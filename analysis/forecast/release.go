@@ -42,6 +42,11 @@ func (p *Proposer) chooseTools(ctx context.Context) {
 
 	p.release = p.readRelease(coverage.Untracked(ctx), p.tools[0].Release)
 
+	isInstalled := slices.ContainsFunc(objects, func(o applier.Object) bool { return p.tools[0].Release.Owns(o.Live) })
+	if isInstalled && !p.release.exists && p.release.err == nil {
+		p.release.err = errors.New("it has objects, but no record; check HELM_DRIVER")
+	}
+
 	if p.release.exists && p.Hints.Name == "" {
 		p.tools = append([]applier.Tool{p.tools[0].Applying(p.release.isServerSide)}, slices.DeleteFunc(p.tools[1:], applier.Tool.IsHelm)...)
 	}
@@ -103,7 +108,7 @@ func (p *Proposer) recall() (e earlier, err error) {
 
 	byName := map[kinds.ObjectName]*applier.Object{}
 	for _, one := range p.all {
-		byName[one.name] = &one.object
+		byName[one.name], one.object.IsUpgrade = &one.object, p.release.exists
 	}
 
 	for _, old := range e.recorded {
@@ -129,6 +134,8 @@ func (p *Proposer) findDropped(ctx context.Context, e earlier, files []manifests
 	switch {
 	case isNamed && p.release.err == nil:
 		dropped = p.lacking(e.recorded, files)
+	case p.Base != nil && len(p.Base.Manifests) == 0:
+		plan.unchecked = append(plan.unchecked, "deletions (--base has no objects)")
 	case p.Base != nil:
 		dropped = p.lacking(e.base, files)
 	default:

@@ -40,12 +40,12 @@ var served = map[string]string{
 	"scheduling.k8s.io/v1":            "PriorityClass",
 	"networking.k8s.io/v1":            "NetworkPolicy",
 	"rbac.authorization.k8s.io/v1":    "Role RoleBinding ClusterRoleBinding",
-	"admissionregistration.k8s.io/v1": "ValidatingWebhookConfiguration",
+	"admissionregistration.k8s.io/v1": "ValidatingWebhookConfiguration ValidatingAdmissionPolicy",
 }
 
 func resourceOf(kind schema.GroupVersionKind) kinds.Resource {
 	gvr, _ := meta.UnsafeGuessKindToResource(kind)
-	ofCluster := []string{"Namespace", "Node", "APIService", "PersistentVolume", "ClusterRoleBinding", "ValidatingWebhookConfiguration"}
+	ofCluster := []string{"Namespace", "Node", "APIService", "CustomResourceDefinition", "PersistentVolume", "ClusterRoleBinding", "ValidatingWebhookConfiguration", "ValidatingAdmissionPolicy"}
 
 	return kinds.Resource{GVR: gvr, Kind: kind.Kind, Namespaced: !slices.Contains(ofCluster, kind.Kind) && !strings.HasSuffix(kind.Kind, "Class")}
 }

@@ -7,6 +7,7 @@ import (
 	"fathom/analysis/forecast"
 	"fathom/internal/applier"
 	"fathom/internal/figure"
+	"fathom/internal/safe"
 	"fathom/watchers/kinds"
 )
 
@@ -62,10 +63,10 @@ func (r *forecastReport) addPlan(plan *forecast.Plan) {
 		r.addApplier(plan.Tools)
 	}
 	if plan.IsRejected {
-		r.planLines = append(r.planLines, r.clean("The apply fails. Applied all the same: "+cmp.Or(figure.Some(applied, 6), "nothing")+"."))
+		r.planLines = append(r.planLines, safe.String("The apply fails. Applied all the same: "+cmp.Or(figure.Some(applied, 6), "nothing")+".").String())
 	}
 	if len(deleted) > 0 {
-		r.planLines = append(r.planLines, r.clean("To be deleted: "+figure.Some(deleted, 10)+"."))
+		r.planLines = append(r.planLines, safe.String("To be deleted: "+figure.Some(deleted, 10)+".").String())
 	}
 }
 

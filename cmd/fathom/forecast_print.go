@@ -118,7 +118,7 @@ func (r *forecastReport) describe(found forecast.Finding, status string) reporte
 	if found.Stage != "" {
 		label += ", " + stagePhrases[found.Stage]
 	}
-	out.subject, out.label = r.clean(forecast.Describe(found.Object)), r.clean(label)
+	out.subject, out.label = safe.String(forecast.Describe(found.Object)).String(), r.clean(label)
 
 	return out
 }

@@ -23,7 +23,8 @@ type Object struct {
 
 	// Recorded is its manifest in the deployed Helm release, and Base that in the previous rendering. Both may be nil.
 	Recorded, Base *unstructured.Unstructured
-	IsChartCRD     bool
+	// IsChartCRD means that it is from the crds/ of a chart, which Helm only creates, and not in an upgrade.
+	IsChartCRD, IsUpgrade bool
 }
 
 // Request is a write to the API server.
@@ -130,7 +131,8 @@ func (t Tool) skips(o Object) bool {
 		return isCreatedOnce || isIgnoredByFlux(o.Manifest) || isIgnoredByFlux(o.Live)
 	}
 
-	return t.IsHelm() && o.IsChartCRD && o.Live != nil
+	isTooLate := o.Live != nil || o.IsUpgrade
+	return t.IsHelm() && o.IsChartCRD && isTooLate
 }
 
 // checkOwnership follows existingResourceConflict.
@@ -149,6 +151,11 @@ func (t Tool) checkOwnership(o Object) error {
 		reason = fmt.Sprintf("it belongs to the release %s/%s", owner.Namespace, owner.Name)
 	}
 	return &Refusal{Reason: reason, IsEarly: true, flag: TakeOwnership}
+}
+
+// Owns reports whether an object, which may be nil, has the marks of the release.
+func (r Release) Owns(live *unstructured.Unstructured) bool {
+	return live != nil && releaseOf(live) == r
 }
 
 func releaseOf(live *unstructured.Unstructured) Release {
@@ -174,7 +181,7 @@ func (t Tool) marked(o Object) *unstructured.Unstructured {
 	manifest := o.Manifest.DeepCopy()
 	meta := metav1.ObjectMeta{Labels: manifest.GetLabels(), Annotations: manifest.GetAnnotations()}
 
-	if t.Manager == "fathom" { // as :apply
+	if t.Manager == ownManager {
 		manifests.StripMeta(manifest)
 	}
 	if t.IsHelm() && !o.IsChartCRD {

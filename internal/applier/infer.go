@@ -7,6 +7,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/sets"
 )
 
 // Hints are what the user and the input say of the tool. All are optional.
@@ -51,8 +52,16 @@ func Infer(hints Hints, objects []Object) []Tool {
 		found = withAddressed(found, objects)
 	}
 
+	sources := sets.New[string]()
+	for _, o := range objects {
+		if o.Live != nil && sourceOf(o.Live) != "" {
+			sources.Insert(sourceOf(o.Live))
+		}
+	}
+
 	for i := range found {
 		found[i] = found[i].configured(hints)
+		found[i].sources = sources
 	}
 	return found
 }

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/sets"
 )
 
 // Name is that of a tool on the command line and in reports. It must not change.
@@ -50,6 +51,8 @@ type Tool struct {
 	// Release is the one that Helm installs or upgrades. Its name may be unknown.
 	Release Release
 
+	// sources are the Kustomizations or Applications that the input's objects are from.
+	sources sets.Set[string]
 	// marks are the labels and annotations that it adds to each manifest, with values that only the live object shows.
 	marks []string
 	// absorbs reports whether it takes over all fields of another manager, so that they are removed if the manifest lacks them.
@@ -68,6 +71,8 @@ const (
 	argoOptionsKey  = "argocd.argoproj.io/sync-options"
 	argoTrackingKey = "argocd.argoproj.io/tracking-id"
 
+	// ownManager is that of :apply.
+	ownManager = "fathom"
 	// helmController runs Helm for a HelmRelease of Flux.
 	helmController = "helm-controller"
 )
@@ -120,6 +125,9 @@ func (t Tool) IsHelm() bool { return t.Name == Helm3 || t.Name == Helm4 }
 // CanCreateNamespace reports whether an option makes it create a namespace that no manifest has.
 func (t Tool) CanCreateNamespace() bool { return t.IsHelm() || t.Name == ArgoCD }
 
+// AwaitsCRDs reports whether it applies a CRD before it looks up the kinds that the CRD defines. So does :apply.
+func (t Tool) AwaitsCRDs() bool { return t.Name == Flux || t.Name == ArgoCD || t.Manager == ownManager }
+
 // DeletesFirst reports whether it deletes what was dropped even if an object is rejected.
 func (t Tool) DeletesFirst() bool { return t.Name == ArgoCD }
 
@@ -129,12 +137,27 @@ func (t Tool) Keeps(live *unstructured.Unstructured) bool {
 	case Helm3, Helm4:
 		return live.GetAnnotations()["helm.sh/resource-policy"] == "keep"
 	case Flux:
-		return hasFluxOption(live, "prune", "disabled") || isIgnoredByFlux(live)
+		return hasFluxOption(live, "prune", "disabled") || isIgnoredByFlux(live) || t.hasLost(live)
 	case ArgoCD:
-		return hasArgoOption(live, "Prune=false")
+		return hasArgoOption(live, "Prune=false") || t.hasLost(live)
 	default:
 		return false
 	}
+}
+
+// hasLost reports whether an object has moved to another Kustomization or Application.
+func (t Tool) hasLost(live *unstructured.Unstructured) bool {
+	return len(t.sources) > 0 && sourceOf(live) != "" && !t.sources.Has(sourceOf(live))
+}
+
+// sourceOf names the Kustomization or Application that has applied an object last, or returns "".
+func sourceOf(live *unstructured.Unstructured) string {
+	if name := live.GetLabels()[fluxPrefix+"name"]; name != "" {
+		return live.GetLabels()[fluxPrefix+"namespace"] + "/" + name
+	}
+
+	application, _, _ := strings.Cut(live.GetAnnotations()[argoTrackingKey], ":")
+	return application
 }
 
 func appliesClientSide(entry metav1.ManagedFieldsEntry) bool {

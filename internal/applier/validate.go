@@ -1,7 +1,6 @@
 package applier
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -19,7 +18,6 @@ import (
 
 	"fathom/internal/diff/edits"
 	"fathom/internal/manifests"
-	"fathom/internal/mask"
 )
 
 // immutableFields are from the Validate…Update functions of Kubernetes 1.36. [immutableIn] adds those that depend on the object.
@@ -71,8 +69,7 @@ func validateUpdate(live, after *unstructured.Unstructured) (errs field.ErrorLis
 	for _, name := range immutableIn(live) {
 		path := strings.Split(name, ".")
 		isBelow := func(edit edits.Edit) bool {
-			isKnown := !mask.Redacted(fmt.Sprint(edit.Was)) // a dump has no secret values
-			return isKnown && len(edit.Path) >= len(path) && slices.Equal(edit.Path[:len(path)], path)
+			return len(edit.Path) >= len(path) && slices.Equal(edit.Path[:len(path)], path)
 		}
 
 		if slices.ContainsFunc(changed, isBelow) {

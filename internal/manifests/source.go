@@ -54,7 +54,16 @@ func (in Input) DescribeSkipped() string {
 
 // Read returns the objects in the order of the paths, and of the names in a directory. An error names the file and the line.
 func (s Source) Read(ctx context.Context) (in Input, _ error) {
+	var paths []string
 	for _, path := range s.Paths {
+		if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) && !strings.Contains(path, "://") {
+			paths = append(paths, strings.Split(path, ",")...) // as kubectl's flag does
+		} else {
+			paths = append(paths, path)
+		}
+	}
+
+	for _, path := range paths {
 		found, err := s.readPath(ctx, path, &in.Skipped)
 		if err != nil {
 			return Input{}, err

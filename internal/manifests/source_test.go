@@ -47,6 +47,7 @@ func TestDirectories(t *testing.T) {
 		"a a.yaml; k8s/web":            {Paths: []string{"k8s"}},
 		"a a.yaml; b web/deep/b.yml":   {Paths: []string{"k8s"}, IsRecursive: true},
 		"a a.yaml":                     {Paths: []string{"k8s/a.yaml", "k8s/empty.yaml", os.DevNull}},
+		"a a.yaml; b b.yml":            {Paths: []string{"k8s/a.yaml,k8s/web/deep"}},
 		"no objects in k8s/empty.yaml": {Paths: []string{"k8s/empty.yaml"}},
 		"no objects in standard input": {Paths: []string{"-"}, Stdin: strings.NewReader("")},
 		"":                             {Paths: []string{"k8s/empty.yaml"}, MayBeEmpty: true},
