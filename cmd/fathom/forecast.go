@@ -55,7 +55,8 @@ the forecast could not run, or if a server error or timeout left it incomplete.`
     fathom forecast -n shop --release shop -f - -o markdown --fail-on warning
 
   # With what Flux or Argo CD would prune
-  fathom forecast -f <(kubectl kustomize pr/) --base <(kubectl kustomize main/)
+  kubectl kustomize main/ >main.yaml
+  kubectl kustomize pr/ | fathom forecast -f - --base main.yaml
 
   # Before kubectl delete
   fathom forecast --delete -f settings.yaml`,

@@ -47,6 +47,7 @@ func TestDocumentationIsAccurate(t *testing.T) {
 	root, others := newRoot(), []string{"lean", "token", "force-conflicts", "history-max", "bump-revision", "skip-hash-check", // of the sandbox, an example of a secret, Helm, etcdutl
 		"overwrite", "copy-to", "max-learners", "force-new-cluster", "initial-cluster", "physical", "wal-dir", "max-wals", // kubectl, etcd, etcdctl
 		"trusted-ca-file", "client-cert-auth", "enable-network-policy", "run-firewall", // etcd, network plugins
+		"is-upgrade", "dry-run", "validate", "include-crds", "force-replace", // Helm
 		"config-file", "data-dir", // etcd, k0s
 		"audit-log-path", "etcd-servers"} // kube-apiserver
 	for _, page := range testdocs.Pages(t) {
