@@ -77,7 +77,7 @@ func checkForecasts(t *testing.T, apply ...string) {
 	expect("1 [{audit now {spec.template.spec.containers[app].image 11}}]", 3, writeShop(t, "web:1", "web:latest"))
 	expect("1 [{fault rollout {spec.template.spec.containers[app].resources.requests.cpu 11}}]", 3, writeShop(t, "10m", "960"))
 	expect("1 [{rejected now {spec.ports 6}}]", 3, writeShop(t, "port: 80,", "port: 80000,"))
-	expect("3 [{unread now { 1}} {unread now { 11}} {unread now { 6}}]", 3, writeShop(t), "--as=nobody", "--fail-on-unknown")
+	expect("3 [{unread now { 1}} {unread now { 6}} {unread now { 11}}]", 3, writeShop(t), "--as=nobody", "--fail-on-unknown")
 	expect("3 []", 0, writeShop(t), "--delete")
 
 	for _, r := range recorder.Requests() {
