@@ -132,9 +132,29 @@ func endsTraceback(above []string) bool {
 
 // skipHeading moves from a line that only announces the message to the message.
 func skipHeading(lines []string, i int) int {
+	if isBanner(lines[i]) {
+		return endOfParagraph(lines, i)
+	}
 	if !strings.HasSuffix(lines[i], ":") {
 		return i
 	}
 
 	return i + 1 + slices.IndexFunc(lines[i+1:], func(line string) bool { return strings.TrimSpace(line) != "" })
+}
+
+func isBanner(line string) bool {
+	line = strings.TrimSpace(line)
+	return slices.ContainsFunc([]string{"***", "===", "###"}, func(rule string) bool { return strings.HasPrefix(line, rule) && strings.HasSuffix(line, rule) })
+}
+
+const mostBelowBanner = 5
+
+// endOfParagraph returns the last line of a log if only a few plain ones follow a banner: they say where, and then what.
+func endOfParagraph(lines []string, banner int) int {
+	below := lines[banner+1:]
+	if len(below) > mostBelowBanner || slices.ContainsFunc(below, func(line string) bool { return IsContinuation(line) || isBanner(line) }) {
+		return banner
+	}
+
+	return len(lines) - 1
 }

@@ -1,6 +1,7 @@
 package logline
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -68,12 +69,26 @@ func FindFailure(lines []string) Failure {
 	case best >= 0:
 		return describeFailure(lines, best, nearby)
 	case cause >= 0:
-		return Classify(lines[cause])
+		failure := Classify(lines[cause])
+		failure.Class = cmp.Or(failure.Class, classOfBanner(lines[:cause]))
+		return failure
 	case len(messages) > 0 && !isBareValue(lines, messages):
 		return Failure{Line: strings.TrimSpace(lines[messages[len(messages)-1]])}
 	default:
 		return Failure{}
 	}
+}
+
+// classOfBanner returns the class of the banner that heads the line after these, if there is one.
+func classOfBanner(above []string) Class {
+	for _, line := range above[max(0, len(above)-mostBelowBanner):] {
+		if isBanner(line) {
+			class, _ := classOf(line)
+			return class
+		}
+	}
+
+	return ""
 }
 
 // findRecovery returns the line that reports a connection after the one that reports its failure, or -1.
