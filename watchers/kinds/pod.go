@@ -182,6 +182,7 @@ type PodState struct {
 	Probing        bool  // a container runs for the first time, and its startup probe still gives it time
 	Stepping       bool  // its containers run once, as the steps of a pipeline do: some have ended well, and the others are ready
 	Evicted        bool  // it has failed because its node or the control plane ended it, not because of its program
+	TaintEvicted   bool  // it is being deleted because of a NoExecute taint on its node
 	Gates          uint8 // number of readiness gates
 	GatesReady     uint8 // number of gates whose condition is true
 	ReadyCount     int32
@@ -265,7 +266,7 @@ func (p *Projector) podState(o *corev1.Pod, st *podColumns) *PodState {
 		Status:         p.share(strings.Replace(st.reason, "ErrImagePull", "ImagePullBackOff", 1)),
 		Class:          classify(o, st),
 		Loops:          st.loops(),
-		Stepping:       st.reason == "NotReady" && o.Spec.RestartPolicy == corev1.RestartPolicyNever && !slices.ContainsFunc(o.Status.ContainerStatuses, unwell),
+		Stepping:       st.reason == "NotReady" && endsForGood(o) && !slices.ContainsFunc(o.Status.ContainerStatuses, unwell),
 		Probing:        slices.ContainsFunc(o.Status.ContainerStatuses, probing),
 		Evicted:        o.Status.Phase == corev1.PodFailed && (o.Status.Reason != "" || hasCondition(o, corev1.DisruptionTarget)),
 		ReadyCount:     st.ready,
@@ -275,6 +276,9 @@ func (p *Projector) podState(o *corev1.Pod, st *podColumns) *PodState {
 	}
 	for i := range o.Status.Conditions {
 		c := &o.Status.Conditions[i]
+		if c.Type == corev1.DisruptionTarget && c.Status == corev1.ConditionTrue && c.Reason == "DeletionByTaintManager" {
+			r.TaintEvicted = true
+		}
 		if c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse {
 			// Every pod of a workload that does not fit has the same message.
 			r.Unscheduled = p.share(bounded(c.Message))
@@ -317,6 +321,11 @@ func (p *Projector) podState(o *corev1.Pod, st *podColumns) *PodState {
 	}
 	r.Message = p.share(r.Message)
 	return shareIn(p, p.states, maxStates, r)
+}
+
+// endsForGood reports whether a container that has succeeded is left alone.
+func endsForGood(o *corev1.Pod) bool {
+	return o.Spec.RestartPolicy == corev1.RestartPolicyNever || o.Spec.RestartPolicy == corev1.RestartPolicyOnFailure
 }
 
 func unwell(cs corev1.ContainerStatus) bool {

@@ -82,7 +82,10 @@ func (st *podColumns) count(cs *corev1.ContainerStatus) {
 
 // loops reports whether a container was restarted more than once, and its last run was short and failed.
 func loops(cs *corev1.ContainerStatus) bool {
-	return cs.RestartCount > 1 && crashedSoon(cs.LastTerminationState.Terminated)
+	last := cs.LastTerminationState.Terminated
+	wasRebooted := last != nil && last.Reason == "Unknown" // the runtime has lost the container
+
+	return cs.RestartCount > 1 && crashedSoon(last) && !wasRebooted
 }
 
 // unrest orders containers that were restarted by how much they say about their pod.

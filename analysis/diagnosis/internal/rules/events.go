@@ -24,6 +24,19 @@ func (j *Index) LatestEvent(id kinds.ObjectName, reason string) (latest *kinds.E
 	return latest
 }
 
+// FirstSign returns when the unbroken series of events with the latest one's reason began. events have the latest first.
+func FirstSign(events []*kinds.EventRow, latest *kinds.EventRow) time.Time {
+	first := latest.First
+
+	for _, e := range events {
+		if e.Reason == latest.Reason && first.Sub(e.Last) <= RepeatedWithin {
+			first = Earlier(first, e.First)
+		}
+	}
+
+	return first
+}
+
 // LatestFirst orders events.
 func LatestFirst(a, b *kinds.EventRow) int {
 	return cmp.Or(b.Last.Compare(a.Last), cmp.Compare(a.Message, b.Message))

@@ -33,6 +33,12 @@ func (events podEvents) latest(reason, text string) *kinds.EventRow {
 	return nil
 }
 
+// dated gives a reason the time of the first event like the latest. Each retry is a new event if its message has a path or an ID.
+func (events podEvents) dated(why *rules.Reason, latest *kinds.EventRow) *rules.Reason {
+	why.Since = rules.FirstSign(events, latest)
+	return why
+}
+
 // lastLine returns the end of a command's output, where its error is.
 func lastLine(output string) string {
 	output = strings.TrimSpace(output)

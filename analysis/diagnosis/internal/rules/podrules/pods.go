@@ -137,6 +137,9 @@ func explainPod(j *rules.Index, p *kinds.PodRow, events podEvents, now time.Time
 	switch status := cmp.Or(p.Blocked, strings.TrimPrefix(p.StatusAt(now), "Init:")); {
 	case p.Class == kinds.PodTerminating && p.Message != "":
 		return &rules.Reason{Cause: rules.StuckDeletion, Short: "deletion blocked by " + p.Message, Why: "Deletion is blocked by " + rules.WithPeriod(p.Message)}
+	case p.Class == kinds.PodTerminating && p.TaintEvicted: // this needs no permission to read nodes
+		return &rules.Reason{Cause: rules.StuckDeletion, Short: "evicted by a taint on node " + p.Node + ", which may be down",
+			Why: "Stuck in Terminating: a NoExecute taint on node " + p.Node + " has evicted the pod, and the kubelet has not confirmed that. The node may be down."}
 	case p.Class == kinds.PodTerminating:
 		return &rules.Reason{Cause: rules.StuckDeletion, Short: "stuck in Terminating",
 			Why: "Stuck in Terminating: the containers have not exited, or the kubelet has not reported their exit."}

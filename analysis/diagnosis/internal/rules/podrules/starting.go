@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"fathom/analysis/diagnosis/internal/rules"
+	"fathom/internal/figure"
 	"fathom/watchers/kinds"
 )
 
@@ -68,7 +69,8 @@ func configuration(p *kinds.PodRow) *rules.Reason {
 // The kubelet mounts volumes, creates the sandbox and runs init containers, so each step makes earlier failures history.
 func starting(p *kinds.PodRow, events podEvents, now time.Time) *rules.Reason {
 	// The kubelet repeats a failure for as long as it lasts. The attach controller reports some only once.
-	events = slices.DeleteFunc(events, func(e *kinds.EventRow) bool {
+	all := events
+	events = slices.DeleteFunc(slices.Clone(all), func(e *kinds.EventRow) bool {
 		return e.Reason != "FailedAttachVolume" && now.Sub(e.Last) > rules.RepeatedWithin
 	})
 
@@ -77,12 +79,12 @@ func starting(p *kinds.PodRow, events podEvents, now time.Time) *rules.Reason {
 
 		switch network := events.latest("NetworkNotReady", ""); {
 		case sandbox != nil:
-			return failedSandbox(p, sandbox)
+			return withMemoryLimit(p, all.dated(failedSandbox(p, sandbox), sandbox))
 		case network != nil && (mount == nil || strings.HasSuffix(mount.Message, "not registered")):
 			return &rules.Reason{Cause: "network", Short: "NetworkNotReady on " + p.Node, Culprit: rules.NodeNamed(p.Node),
 				Why: "Node " + p.Node + " reports NetworkNotReady: " + rules.WithPeriod(rules.After(network.Message, "message:")), Since: network.First}
 		case mount != nil:
-			return failedMount(mount)
+			return withMemoryLimit(p, all.dated(failedMount(mount), mount))
 		}
 	}
 
@@ -127,13 +129,12 @@ func failedMount(e *kinds.EventRow) *rules.Reason {
 		why = &rules.Reason{Cause: rules.Volume, Why: e.Reason + ": " + rules.WithPeriod(e.Message)}
 	}
 
-	why.Since = e.First
 	return why
 }
 
 func failedSandbox(p *kinds.PodRow, e *kinds.EventRow) *rules.Reason {
 	said := rules.WithPeriod(strings.TrimSuffix(sandboxLayers.ReplaceAllString(e.Message, ""), ": unknown"))
-	why := &rules.Reason{Since: e.First, Short: "no sandbox: " + strings.TrimSuffix(said, ".")}
+	why := &rules.Reason{Short: "no sandbox: " + strings.TrimSuffix(said, ".")}
 
 	switch {
 	case rules.ContainsAny(e.Message, "sandbox image", "failed pulling image"):
@@ -147,8 +148,16 @@ func failedSandbox(p *kinds.PodRow, e *kinds.EventRow) *rules.Reason {
 		why.Why = "The container runtime on node " + p.Node + " cannot create the pod sandbox: " + said
 	}
 
-	if why.Cause == rules.DoesNotStart && p.Limits.Memory > 0 && p.Limits.Memory < smallestMemoryLimit {
-		why.Why = fmt.Sprintf("resources.limits.memory is %d bytes, too low to start the pod (the suffix m means milli; use Mi). %s", p.Limits.Memory, why.Why)
+	return why
+}
+
+// withMemoryLimit names a limit that no pod starts with. The kubelet also gives it to the token's tmpfs, which is then full.
+func withMemoryLimit(p *kinds.PodRow, why *rules.Reason) *rules.Reason {
+	mayFollow := why.Cause == rules.DoesNotStart || strings.Contains(why.Why, "no space left on device")
+	if limit := p.Limits.Memory; mayFollow && limit > 0 && limit < smallestMemoryLimit {
+		size := figure.Plural(int(limit), "byte")
+		why.Cause, why.Outlook, why.Short = rules.DoesNotStart, rules.Definite, "memory limit of "+size+" is too low"
+		why.Why = "resources.limits.memory is " + size + ", too low to start the pod (the suffix m means milli; use Mi). " + why.Why
 	}
 
 	return why

@@ -19,7 +19,7 @@ func refusedPods(j *rules.Index, id kinds.ObjectName, w *kinds.WorkloadRow) *rul
 	var since time.Time
 	told := notCreated(j, id, w)
 	if told != nil {
-		said, since = told.Message, told.First
+		said, since = told.Message, rules.FirstSign(j.EventsAbout(id, w), told)
 	}
 	i := strings.Index(said, "forbidden: ")
 	if i < 0 && !strings.Contains(said, "denied the request") && !strings.Contains(said, "failed calling webhook") {
@@ -55,7 +55,7 @@ func refusedSince(j *rules.Index, w *kinds.WorkloadRow) (since time.Time) {
 	for id, r := range j.Owners {
 		if set, ok := r.(*kinds.WorkloadRow); ok && set.Owner == w.ObjectName() {
 			if e := notCreated(j, id, set); e != nil {
-				since = rules.Earlier(since, e.First)
+				since = rules.Earlier(since, rules.FirstSign(j.EventsAbout(id, set), e))
 			}
 		}
 	}
