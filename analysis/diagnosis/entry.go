@@ -34,6 +34,8 @@ type Diagnosis struct {
 	Suspect  string // a sentence on the changes before it began
 	Examined time.Time
 	Ending   Ending
+	// NeedsChange means that Setting is in the pod template, and that nothing else can end the error.
+	NeedsChange bool
 
 	// Suspected is the last of those changes; for a victim, that before its cause. It may be nil.
 	Suspected *history.Change
@@ -134,6 +136,7 @@ func (m *member) describe() {
 	m.Summary = abbreviate(found.masked(m.Short), m.Short == strings.TrimSuffix(m.Why, "."))
 	m.Step, m.Suspect, m.Examined = found.masked(cmp.Or(found.Next, m.Next)), found.masked(found.suspect), found.at
 
+	m.NeedsChange = found.NeedsChange
 	m.Excerpt, m.Suspected, m.TracedTo = found.excerpt, found.suspected, cmp.Or(m.Culprit, found.Culprit)
 
 	if !m.Names(found.Culprit) {

@@ -13,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"fathom/analysis/diagnosis/internal/rootcause"
+	"fathom/analysis/diagnosis/internal/rules"
 	"fathom/analysis/history"
 	"fathom/analysis/network"
 	"fathom/internal/coverage"
@@ -310,7 +311,9 @@ func (r *round) findSuspects(ctx context.Context, f *Fault, x *examination) []*h
 		failure.Events, _ = r.Hub.EventsAbout(ctx, f.Of.Kind, f.Namespace, f.Name, f.UID) // they date scaling and rollbacks
 	}
 
-	changes := history.Suspects(ctx, r.Hub, r.Source, failure)
+	changes := slices.DeleteFunc(history.Suspects(ctx, r.Hub, r.Source, failure), func(change *history.Change) bool {
+		return !slices.Contains(failure.Dependencies, change.Object.ObjectName) && !touches(change, f)
+	})
 	named := slices.Clone(changes[:min(len(changes), 1)])
 
 	ofDependency := func(change *history.Change) bool {
@@ -321,4 +324,20 @@ func (r *round) findSuspects(ctx context.Context, f *Fault, x *examination) []*h
 	}
 
 	return named
+}
+
+// touches reports whether a change can have reached what fails.
+func touches(change *history.Change, f *Fault) bool {
+	isPlaced := !slices.Contains([]string{NoNodeFits, NodeLost, PodsRefused, "quota"}, f.Cause)
+
+	switch kind := change.Object.Kind; {
+	case kind == "ConfigMap": // the kubelet reads it, after the image
+		return isPlaced && f.Cause != rules.ImagePullCause
+	case kind == "Secret":
+		return isPlaced
+	case change.Object.ObjectName == f.ObjectName():
+		return f.Cause != NodeLost
+	default:
+		return true
+	}
 }

@@ -7,14 +7,18 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 
 	"fathom/analysis/needs"
 	"fathom/analysis/network"
+	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/internal/logline"
 	"fathom/internal/mask"
+	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
 
@@ -52,7 +56,13 @@ func (in *inquiry) failedConnection(ctx context.Context) Finding {
 
 	way, origin := in.traceError(ctx)
 	if obstacle, ok := in.explainingObstacle(way); ok {
-		return findingAt(obstacle, origin)
+		found := findingAt(obstacle, origin)
+		found.NeedsChange = obstacle.IsSetting && obstacle.Object == in.Row.BelongsTo()
+		return found
+	}
+	if in.err.Class != logline.Lookup && in.isOlderThanRecovery(ctx, way) {
+		why := "The error is older than the readiness of " + describeServer(way) + ", so the next restart may succeed."
+		return Finding{Why: sentences(origin, why)}
 	}
 
 	found := Finding{Culprit: in.server(way), Why: origin}
@@ -78,6 +88,35 @@ func (in *inquiry) failedConnection(ctx context.Context) Finding {
 		found.Failing = way.Backends // some of their pods may fail
 	}
 	return found
+}
+
+// isOlderThanRecovery reports whether the container crashed before any of the pods that serve a Service now was ready.
+func (in *inquiry) isOlderThanRecovery(ctx context.Context, way network.Trace) bool {
+	var crashed time.Time
+	for _, status := range slices.Concat(in.Pod.Status.InitContainerStatuses, in.Pod.Status.ContainerStatuses) {
+		if last := cmp.Or(status.State.Terminated, status.LastTerminationState.Terminated); status.Name == in.Container && last != nil {
+			crashed = last.FinishedAt.Time
+		}
+	}
+
+	service := &corev1.Service{}
+	if !in.Crashed || crashed.IsZero() || len(way.Backends) == 0 || !in.get(ctx, kinds.Services(), way.Service.Namespace, way.Service.Name, service) {
+		return false
+	}
+
+	var firstReady time.Time
+	query := watchers.Query{GVR: kinds.Pods(), Namespace: service.Namespace, Labels: labels.FormatLabels(service.Spec.Selector)}
+
+	read := in.reader.List(ctx, query, watchers.AsTyped("Pod", nil, func(o watchers.Object) {
+		for _, c := range o.(*corev1.Pod).Status.Conditions {
+			isReady := c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
+			if isFirst := firstReady.IsZero() || c.LastTransitionTime.Time.Before(firstReady); isReady && isFirst {
+				firstReady = c.LastTransitionTime.Time
+			}
+		}
+	}))
+
+	return read.Level() != coverage.Failed && firstReady.After(crashed)
 }
 
 // unnamedServer is for an error without an address.

@@ -46,6 +46,8 @@ type Finding struct {
 	Otherwise  string // replaces Why if it did not
 	// IsGuess means that the error fits the finding, but does not prove it.
 	IsGuess bool
+	// NeedsChange means that the error stays until the pod's own template is changed.
+	NeedsChange bool
 }
 
 // Explanation is the error of a container, and what is behind it. Both may be zero.
@@ -83,6 +85,16 @@ func onError(find func(*inquiry, context.Context) Finding, classes ...logline.Cl
 	return rule{classes, find}
 }
 
+// ofTemplate is for a rule whose findings no other object, and no retry, can end.
+func ofTemplate(r rule) rule {
+	return rule{r.classes, func(in *inquiry, ctx context.Context) Finding {
+		found := r.find(in, ctx)
+		found.NeedsChange = found.Why != "" && !found.IsGuess
+
+		return found
+	}}
+}
+
 // rules are tried in this order. An outdated pod comes first, because its own spec no longer matters.
 var rules = []rule{
 	{find: (*inquiry).outdatedRevision},
@@ -91,13 +103,13 @@ var rules = []rule{
 	{find: (*inquiry).missingSubPath},
 	{find: (*inquiry).lingeringSidecar},
 	{find: (*inquiry).defaultedMemoryLimit},
-	{find: (*inquiry).serviceLink},
-	{find: (*inquiry).unmountedToken},
-	{find: (*inquiry).loopbackListener},
+	ofTemplate(rule{find: (*inquiry).serviceLink}),
+	ofTemplate(rule{find: (*inquiry).unmountedToken}),
+	ofTemplate(rule{find: (*inquiry).loopbackListener}),
 	onError((*inquiry).missingPermission, logline.Forbidden),
-	onError((*inquiry).readOnlyPath, logline.ReadOnly),
+	ofTemplate(onError((*inquiry).readOnlyPath, logline.ReadOnly)),
 	onError((*inquiry).deniedPath, logline.Permission),
-	onError((*inquiry).privilegedPort, logline.Permission),
+	ofTemplate(onError((*inquiry).privilegedPort, logline.Permission)),
 	onError((*inquiry).missingFile, logline.NoSuchFile),
 	onError((*inquiry).fullVolume, logline.NoSpace),
 	onError((*inquiry).takenPort, logline.AddressInUse),
