@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -57,11 +58,17 @@ func (e *examiner) lookup(f *Fault) *examination {
 	return nil
 }
 
+func (e *examiner) lookupOrNone(f *Fault) *examination { return cmp.Or(e.lookup(f), unexamined) }
+
 func (e *examiner) isDue(examined time.Time) bool {
+	return time.Since(examined) >= examineAgain || e.isOutdated(examined)
+}
+
+func (e *examiner) isOutdated(examined time.Time) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 
-	return time.Since(examined) >= examineAgain || examined.Before(e.outdated)
+	return examined.Before(e.outdated)
 }
 
 func (e *examiner) outdate() {

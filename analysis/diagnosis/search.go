@@ -11,6 +11,7 @@ import (
 
 	"fathom/analysis/diagnosis/internal/engine"
 	"fathom/cluster"
+	"fathom/internal/coverage"
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/scan"
@@ -30,6 +31,10 @@ type search struct {
 	examined   atomic.Int64            // the run in which all faults have had their turn
 	unreadLogs atomic.Int64
 	ended      atomic.Pointer[[]*Entry]
+
+	unreviewed  atomic.Pointer[coverage.Gap]
+	looking     sync.Mutex // guards regressions
+	regressions regressions
 
 	linking sync.Mutex
 	linked  linked
@@ -120,6 +125,9 @@ func (s *search) Progress() scan.Progress {
 	if progress.Done && s.request.Load() != nil && s.examined.Load() != s.runs.Load() {
 		progress.Done, progress.Refining = false, "reading logs"
 	}
+	if gap := s.unreviewed.Load(); gap != nil && gap.Level > coverage.NotServed {
+		progress.Gaps = append(progress.Gaps, *gap)
+	}
 
 	return progress
 }
@@ -147,7 +155,9 @@ func (s *search) Run(ctx context.Context, changed func()) {
 }
 
 func (s *search) keepExamining(ctx context.Context, thisRun int64, wake <-chan struct{}, changed func()) {
-	const checkEvery = 2 * time.Second
+	const checkEvery, lookFurtherEvery = 2 * time.Second, 6 * time.Second
+
+	var lookedFurther time.Time
 
 	for ; ctx.Err() == nil; run.Sleep(ctx, checkEvery, wake) {
 		hub := s.cluster.Hub
@@ -161,8 +171,12 @@ func (s *search) keepExamining(ctx context.Context, thisRun int64, wake <-chan s
 		if !hub.Health().Down {
 			s.examineDue(ctx, hasAllFaults, changed)
 		}
+		if hasAllFaults && !hub.Health().Down && time.Since(lookedFurther) >= lookFurtherEvery {
+			s.lookFurther(watchers.Unasked(ctx), changed)
+			lookedFurther = time.Now()
+		}
 
-		if hasAllFaults && ctx.Err() == nil && s.examined.Swap(thisRun) != thisRun {
+		if hasAllFaults && s.HasFurther() && ctx.Err() == nil && s.examined.Swap(thisRun) != thisRun {
 			changed()
 		}
 	}
@@ -184,5 +198,26 @@ func (s *search) examineDue(ctx context.Context, hasAllFaults bool, changed func
 	// Which pods the budget covers must not depend on the order in which kinds arrive.
 	if due := s.examiner.due(s.members()); hasAllFaults || len(due) <= budget {
 		s.examiner.examineAll(watchers.Unasked(ctx), s.cluster, due[:min(len(due), budget)], changed)
+	}
+}
+
+// lookFurther finds the faults that take the logs of starting pods, or earlier revisions.
+func (s *search) lookFurther(ctx context.Context, changed func()) {
+	s.looking.Lock()
+	defer s.looking.Unlock()
+
+	faults, gap := s.findDoomedStarts(ctx, changed), coverage.Gap{}
+	if reviewer := s.requested().Reviewer; reviewer != nil {
+		var found []*Fault
+		found, gap = s.regressions.update(ctx, s, reviewer)
+		faults = append(faults, found...)
+	}
+	if ctx.Err() != nil {
+		return
+	}
+
+	s.SetFurther(faults)
+	if before := s.unreviewed.Swap(&gap); ptr.Deref(before, coverage.Gap{}).Why != gap.Why {
+		changed()
 	}
 }

@@ -20,7 +20,11 @@ type (
 	Subscription = engine.Subscription
 	Request      = engine.Request
 	Object       = engine.Object
+	Outlook      = rules.Outlook
 	Fault        = rules.Fault
+	Reason       = rules.Reason
+	Regression   = rules.Regression
+	Reviewer     = rules.Reviewer
 	Kubelets     = storagerules.Kubelets
 )
 

@@ -64,7 +64,7 @@ func Run(ctx context.Context, hub *watchers.Hub, changes []Change, options Optio
 
 	ctx, ledger := coverage.Track(ctx)
 	result := &Result{outlooks: map[impact.Object]outlook{}}
-	moved := sync.OnceValue(func() displaced { return followDisplaced(ctx, hub, changes) })
+	moved := once(func() displaced { return followDisplaced(ctx, hub, changes) })
 	f.group.Go("following evicted pods", func(context.Context) { moved() })
 
 	if len(f.changes) > 0 && !options.OnlyDisplaced {
@@ -82,7 +82,7 @@ func Run(ctx context.Context, hub *watchers.Hub, changes []Change, options Optio
 }
 
 func (f *forecaster) diagnose(ctx context.Context, hub *watchers.Hub) *Result {
-	f.start(ctx, hub)
+	f.start(ctx, hub, f.changes)
 
 	if f.Early != nil {
 		result := f.forecast(ctx, projection.Options{})
@@ -110,20 +110,33 @@ func effective(changes []Change) (all []Change) {
 	return all
 }
 
-// start begins the diagnosis of the present, which sends most of the requests, beside the projection.
-func (f *forecaster) start(ctx context.Context, hub *watchers.Hub) {
+// start begins the diagnosis of the present, which sends most of the requests, beside the projection of some changes.
+func (f *forecaster) start(ctx context.Context, hub *watchers.Hub, projected []Change) {
 	f.base = overlay.NewBase(ctx, hub)
 	f.before = projection.NewState(f.group, f.base, hub.Now())
 	f.comparison = &diagnosis.Comparison{Kinds: sets.New[string](), Secrets: sets.New[kinds.ObjectName]()}
 
-	for _, c := range f.changes {
+	for _, c := range projected {
 		f.before.Lay(c, c.Before)
 		f.noteKinds(c)
 	}
 
-	f.scope = sync.OnceValue(func() scope { return f.findScope(ctx) })
-	f.checksBefore = sync.OnceValue(func() []diagnosis.Check { return f.check(ctx, f.before) })
+	f.scope = once(func() scope { return f.findScope(ctx) })
+	f.checksBefore = once(func() []diagnosis.Check { return f.check(ctx, f.before) })
 	f.group.Go("diagnosing the present", func(context.Context) { f.checksBefore() })
+}
+
+// once is [sync.OnceValue] for a function that waits for timers. Its callers block on a channel, since synctest's clock stands
+// still while a goroutine waits for a mutex.
+func once[T any](compute func() T) func() T {
+	turn, get := make(chan struct{}, 1), sync.OnceValue(compute)
+
+	return func() T {
+		turn <- struct{}{}
+		defer func() { <-turn }()
+
+		return get()
+	}
 }
 
 func (f *forecaster) noteKinds(c Change) {

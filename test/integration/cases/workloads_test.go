@@ -28,7 +28,7 @@ import (
 type workload struct {
 	Name, Namespace  string // shop by default
 	Labels           map[string]string
-	State            string          // ready by default; or crashing, unready, waiting (for its init container) or zero
+	State            string          // ready by default; or crashing, unready, starting (created in that state), waiting (for its init container) or zero
 	For              metav1.Duration // how long it has been in that state; 10m by default
 	Port             int32           // gives it a Service of its name, at 10.96.0.N for the Nth item
 	Container        corev1.Container
@@ -86,6 +86,9 @@ func (w workload) meta(apiVersion, kind, name string) (metav1.TypeMeta, metav1.O
 	meta := metav1.ObjectMeta{
 		Namespace: w.Namespace, Name: name, UID: types.UID(kind + "-" + w.Namespace + "-" + name),
 		CreationTimestamp: metav1.NewTime(noon.Add(-24 * time.Hour)), Labels: map[string]string{"app": w.Name},
+	}
+	if w.State == "starting" {
+		meta.CreationTimestamp.Time = noon.Add(-w.For.Duration)
 	}
 	for key, value := range w.Labels {
 		meta.Labels[key] = value

@@ -8,6 +8,7 @@ import (
 
 	"fathom/actions"
 	"fathom/analysis/diagnosis"
+	"fathom/analysis/forecast"
 	"fathom/analysis/outage"
 	"fathom/internal/coverage"
 	"fathom/keymap"
@@ -73,6 +74,8 @@ func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if r.Linked { // nobody has asked to read Secrets, or to call every kubelet
 		request = &diagnosis.Request{}
 	}
+	request.Reviewer = forecast.ReviewRollouts
+
 	scope := diagnosis.Scope{Namespace: r.Namespace, Only: r.Object.GVR.GroupResource()}
 
 	p := &faultList{drillDown: r.Where}

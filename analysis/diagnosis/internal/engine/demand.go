@@ -44,9 +44,12 @@ type Demand struct {
 type Request struct {
 	Secrets  bool                   // those with the certificates of Ingresses and Gateways
 	Kubelets *storagerules.Kubelets // may be nil
+	Reviewer rules.Reviewer         // may be nil
 	// Comparison changes what the rules store, so no view may share the service. It may be nil.
 	Comparison *rules.Comparison
 }
+
+func (r Request) changesScans() bool { return r.Secrets || r.Kubelets != nil || r.Comparison != nil }
 
 // plan is what a demand needs. It is immutable.
 type plan struct {

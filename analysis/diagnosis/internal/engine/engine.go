@@ -5,6 +5,7 @@ package engine
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"fathom/internal/run"
@@ -21,7 +22,8 @@ const (
 
 // Engine is that of one hub, whatever its origin and its clock. It is safe for concurrent use.
 type Engine struct {
-	hub *watchers.Hub
+	hub     *watchers.Hub
+	further atomic.Pointer[further]
 
 	mu     sync.Mutex
 	scopes map[string]*scope // by their selection of namespaces
@@ -40,6 +42,7 @@ func (e *Engine) acquire(namespace string) *scope {
 	s := e.scopes[namespace]
 	if s == nil {
 		s = newScope(e.hub, namespace)
+		s.further = &e.further
 		e.scopes[namespace] = s
 	} else if s.users == 0 {
 		s.stopExpiry()

@@ -44,6 +44,8 @@ func (e *Engine) Inspect(ctx context.Context, o Object, now time.Time) (finding.
 // runRules has the rules list what the watches and scans of a subscription would deliver.
 func (e *Engine) runRules(ctx context.Context, o Object, now time.Time) inspection {
 	judge := newJudge(e.hub, o.Row.GetNamespace())
+	judge.further = e.further.Load()
+
 	one := rules.NewOne(e.hub, judge.Index, o.Row)
 	one.Add(o.Known...)
 	one.Add(o.Row)

@@ -25,7 +25,9 @@ const capacityRest = 5 * time.Second
 type judge struct {
 	*rules.Index
 	hub       *watchers.Hub // may be nil
+	namespace string        // a selection
 	isCluster bool          // nodes and namespaces are subjects
+	further   *further      // may be nil
 
 	found     map[kinds.ObjectName][]*rules.Fault
 	restated  map[kinds.ObjectName]*restatement
@@ -43,7 +45,7 @@ type judge struct {
 }
 
 func newJudge(h *watchers.Hub, namespace string) *judge {
-	j := &judge{hub: h, isCluster: namespace == "", found: map[kinds.ObjectName][]*rules.Fault{}}
+	j := &judge{hub: h, namespace: namespace, isCluster: namespace == "", found: map[kinds.ObjectName][]*rules.Fault{}}
 	j.restated = map[kinds.ObjectName]*restatement{}
 	j.reset()
 

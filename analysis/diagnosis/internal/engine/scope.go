@@ -25,6 +25,7 @@ type scope struct {
 	namespace string
 	group     *run.Group
 	scanner   scan.Scanner[rules.Scanned]
+	further   *atomic.Pointer[further] // the engine's
 
 	// Scans read these without the lock.
 	subscriptions atomic.Pointer[[]*Subscription]
@@ -81,7 +82,7 @@ func (s *scope) join(sub *Subscription) {
 	defer s.mu.Unlock()
 
 	s.subscriptions.Store(new(append(slices.Clone(s.subscribed()), sub)))
-	if sub.plan.Requested != nil && sub.plan.Requested() != (Request{}) {
+	if sub.plan.Requested != nil && sub.plan.Requested().changesScans() {
 		s.repeatForRequest()
 	}
 	if !sub.plan.Workloads {
@@ -171,7 +172,7 @@ func (s *scope) take(in watchers.Inputs) {
 
 	subscribed := s.subscribed()
 	progress := make([]scan.Progress, len(subscribed))
-	isAwaited := false
+	isAwaited := s.judge.further != s.further.Load()
 
 	for i, sub := range subscribed { // before the results, so that it never runs ahead of them
 		progress[i] = s.progressOf(sub, in)
@@ -215,7 +216,11 @@ func (s *scope) refresh(now time.Time) news {
 	s.judge.useRequests(s.results[requestsScan].Found.Requests)
 	judged, all := s.judge.refresh(now)
 
-	return news{now: now, judged: judged, all: all || hasResults, hasCommonKinds: hasCommonKinds}
+	more := s.further.Load()
+	hasMore := more != s.judge.further
+	s.judge.further = more
+
+	return news{now: now, judged: judged, all: all || hasResults || hasMore, hasCommonKinds: hasCommonKinds}
 }
 
 func (s *scope) progressOf(sub *Subscription, in watchers.Inputs) scan.Progress {

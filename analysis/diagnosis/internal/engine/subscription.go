@@ -40,6 +40,7 @@ type outcome struct {
 	progress scan.Progress
 	verdicts *Verdicts
 	faults   func() []*rules.Fault
+	further  *further
 
 	hasCommonKinds bool
 }
@@ -81,7 +82,7 @@ func (s *Subscription) take(from *scope, progress scan.Progress, n news) {
 		maps.DeleteFunc(results, func(_ string, r scan.Result[rules.Scanned]) bool { return !s.plan.scansKind(r.Resource) })
 
 		judge, now := from.judge, n.now
-		next.verdicts = judge.Verdicts(now, results)
+		next.verdicts, next.further = judge.Verdicts(now, results), judge.further
 		// Listing the faults marks those that are folded, so it has verdicts of its own.
 		next.faults = sync.OnceValue(func() []*rules.Fault { return judge.Verdicts(now, results).All() })
 

@@ -27,12 +27,14 @@ type Verdicts struct {
 	parts    []*part                      // the faults of what was scanned
 	byID     map[string]finding.Verdict   // the verdicts on all suspects
 	partsOf  map[kinds.ObjectName][]*part // see [rules.Suspect.PartOf]
+	further  []*rules.Fault
 }
 
 // Verdicts puts together what the judge has watched and what was scanned, by the full names of the resources.
 func (j *judge) Verdicts(now time.Time, scanned map[string]scan.Result[rules.Scanned]) *Verdicts {
 	v := &Verdicts{judge: j, Clock: rules.Clock{Now: now}, scanned: scanned, byID: map[string]finding.Verdict{}, partsOf: map[kinds.ObjectName][]*part{}}
 	v.scanGaps = map[string]coverage.Gap{}
+	v.takeFurther()
 
 	for _, name := range slices.Sorted(maps.Keys(scanned)) { // of two faults, an object always shows the same
 		r := scanned[name]
@@ -90,6 +92,7 @@ func (v *Verdicts) All() (all []*rules.Fault) {
 			all = append(all, p.Fault)
 		}
 	}
+	all = withFurther(all, v.further)
 	v.addHosts(all)
 	return all
 }
@@ -138,6 +141,9 @@ func (v *Verdicts) foldInstances() {
 func (v *Verdicts) Of(of kinds.Resource, row feed.Row) finding.Verdict {
 	if w, ok := row.(*kinds.WorkloadRow); ok && !w.AtStrength() && v.judge.Unread[kinds.Pods()].Loading {
 		return rules.Checking
+	}
+	if f := v.furtherFault(of, row); f != nil {
+		return f.Verdict
 	}
 	if f := v.fault(of, row); f != nil {
 		return f.Verdict
@@ -232,7 +238,7 @@ func (v *Verdicts) scannedFault(row feed.Row) *rules.Fault {
 
 // faultOf returns the fault of an object of any kind, or nil.
 func (v *Verdicts) faultOf(of kinds.Resource, row feed.Row) *rules.Fault {
-	return cmp.Or(v.fault(of, row), v.scannedFault(row))
+	return cmp.Or(v.furtherFault(of, row), v.fault(of, row), v.scannedFault(row))
 }
 
 // withLatestJob gives a CronJob one verdict, if both it and its Job have a fault.

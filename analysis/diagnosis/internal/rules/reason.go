@@ -102,6 +102,11 @@ func (r Reason) names(object kinds.ObjectName) bool {
 	return isCulprit || slices.ContainsFunc(r.Further, func(other Reason) bool { return other.names(object) })
 }
 
+// SaysCause also takes "readiness probe" for "probe".
+func (r Reason) SaysCause(cause string) bool {
+	return strings.Contains(r.Cause, cause) || slices.ContainsFunc(r.Further, func(other Reason) bool { return other.SaysCause(cause) })
+}
+
 func (r Reason) text() string {
 	text := r.Why
 	if r.share != "" {

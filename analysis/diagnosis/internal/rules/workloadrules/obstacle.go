@@ -35,6 +35,22 @@ func Obstacle(j *rules.Index, row feed.Row, pods []*kinds.PodRow, now time.Time)
 	}
 }
 
+// SlowStart returns the fault that a workload has if its running pods will never become ready, or nil if it has no such pod. A
+// startup probe is the author's word that the start takes time.
+func SlowStart(j *rules.Index, w *kinds.WorkloadRow, now time.Time) *rules.Fault {
+	pods := j.PodsOf(w.ObjectName())
+	slow := slices.DeleteFunc(slices.Clone(pods), func(p *kinds.PodRow) bool {
+		return p.Class != kinds.PodNotReady || p.Probing || !podrules.StartsSlowly(p, now)
+	})
+
+	fault := worstObstacle(j, slow, w.ProgressDeadline, now).faultOf(w)
+	if fault == nil {
+		return nil
+	}
+
+	return fault.Restated(fault.Reason, levelOf(w, pods, now))
+}
+
 func (o obstacle) faultOf(row feed.Row) *rules.Fault {
 	if o.Reason == nil {
 		return nil

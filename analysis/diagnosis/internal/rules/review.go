@@ -1,0 +1,19 @@
+package rules
+
+import (
+	"context"
+
+	"fathom/watchers"
+	"fathom/watchers/kinds"
+)
+
+// Reviewer compares workloads with their previous revisions, and returns the faults that only the present ones have. The error
+// says why there may be more. It is the forecast, which depends on the diagnosis.
+type Reviewer func(ctx context.Context, hub *watchers.Hub, workloads []kinds.ObjectName) ([]Regression, error)
+
+// Regression is a fault that a rollout has brought about.
+type Regression struct {
+	Workload, Object kinds.ObjectName
+	Reason           Reason
+	Affects          []kinds.ObjectName
+}

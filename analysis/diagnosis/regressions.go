@@ -1,0 +1,162 @@
+package diagnosis
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"fathom/analysis/diagnosis/internal/engine"
+	"fathom/analysis/diagnosis/internal/rules"
+	"fathom/internal/coverage"
+	"fathom/internal/finding"
+	"fathom/watchers"
+	"fathom/watchers/kinds"
+)
+
+const (
+	// newFor is how long after a rollout its workload is reviewed although it works.
+	newFor = time.Hour
+	// reviewsAtOnce is how many workloads may be reviewed in a minute. Each can cost two diagnoses of its namespace.
+	reviewsAtOnce = 10
+	// reviewAgain is for a regression whose own object has not changed. Another one may have been repaired.
+	reviewAgain = 5 * time.Minute
+)
+
+// review is the comparison of one workload with its previous revision.
+type review struct {
+	engine.RolledOut
+	at      time.Time // of the wall clock
+	checked time.Time // when the objects of its faults were last found unchanged
+	faults  []*Fault
+	err     error
+}
+
+// regressions keeps the faults that only a comparison with the previous revision shows. It is not safe for concurrent use.
+type regressions struct {
+	reviews map[kinds.ObjectName]*review
+	began   []time.Time // the reviews of the last minute
+}
+
+// update reviews what is due, and returns all faults. The gap is zero unless a review has failed.
+func (r *regressions) update(ctx context.Context, s *search, reviewer Reviewer) (all []*Fault, gap coverage.Gap) {
+	hub := s.cluster.Hub
+
+	workloads := s.RolledOut(func(w engine.RolledOut) bool {
+		known, age := r.reviews[w.ObjectName()], hub.Now().Sub(w.At)
+		hasRegression := known != nil && len(known.faults) > 0
+		isSettled := age >= rules.Patience || w.Kind != "Deployment" // the rest of its release may follow; only a Deployment's age is exact
+
+		return isSettled && (w.IsFailing || age < newFor || hasRegression)
+	})
+
+	kept := map[kinds.ObjectName]*review{}
+	var due []engine.RolledOut
+
+	for _, w := range workloads {
+		known := r.reviews[w.ObjectName()]
+		if known != nil && known.Revision == w.Revision {
+			kept[w.ObjectName()] = known
+		}
+		if kept[w.ObjectName()] == nil || known.isDue(ctx, s, w) {
+			due = append(due, w)
+		}
+	}
+
+	r.reviews = kept
+	maps.Copy(r.reviews, reviewAll(ctx, hub, reviewer, r.takeBudget(s.cluster, due)))
+
+	for _, w := range workloads {
+		known := r.reviews[w.ObjectName()]
+		if known == nil {
+			continue
+		}
+
+		if all = append(all, known.faults...); known.err != nil {
+			gap = watchers.GapOf("previous revisions", known.err)
+			gap.Optional = true
+		}
+	}
+
+	return all, gap
+}
+
+func (r *regressions) takeBudget(c sources, due []engine.RolledOut) []engine.RolledOut {
+	most := reviewsAtOnce
+	if !c.isLive() {
+		most = mostInFile
+	}
+
+	r.began = slices.DeleteFunc(r.began, func(at time.Time) bool { return time.Since(at) >= time.Minute })
+	due = due[:min(len(due), max(0, most-len(r.began)))]
+	r.began = append(r.began, slices.Repeat([]time.Time{time.Now()}, len(due))...)
+
+	return due
+}
+
+func (known *review) isDue(ctx context.Context, s *search, w engine.RolledOut) bool {
+	switch {
+	case s.examiner.isOutdated(known.at):
+		return true
+	case time.Since(known.checked) < examineAgain || !s.cluster.isLive():
+		return false
+	case known.AtStrength() != w.AtStrength():
+		return true
+	case time.Since(known.at) >= reviewAgain:
+		return len(known.faults) > 0 || coverage.LevelOf(known.err) == coverage.Failed
+	}
+
+	known.checked = time.Now()
+	return slices.ContainsFunc(known.faults, func(f *Fault) bool {
+		found := s.cluster.Hub.Get(ctx, f.Of.GVR, f.Namespace, f.Name)
+		return found.Absent() || found.Found() && found.Object.GetResourceVersion() != f.ResourceVersion
+	})
+}
+
+func reviewAll(ctx context.Context, hub *watchers.Hub, reviewer Reviewer, due []engine.RolledOut) map[kinds.ObjectName]*review {
+	if len(due) == 0 {
+		return nil
+	}
+
+	var names []kinds.ObjectName
+	for _, w := range due {
+		names = append(names, w.ObjectName())
+	}
+
+	found, err := reviewer(coverage.Untracked(ctx), hub, names)
+
+	all := map[kinds.ObjectName]*review{}
+	for _, w := range due {
+		all[w.ObjectName()] = &review{RolledOut: w, at: time.Now(), checked: time.Now(), err: err}
+	}
+
+	for _, regression := range found {
+		if of, fault := all[regression.Workload], faultOfRegression(ctx, hub, regression); of != nil && fault != nil {
+			of.faults = append(of.faults, fault)
+		}
+	}
+
+	if ctx.Err() != nil {
+		return nil
+	}
+	return all
+}
+
+// faultOfRegression is a warning, because the change may be intended. It is nil if the object cannot be read.
+func faultOfRegression(ctx context.Context, hub *watchers.Hub, r Regression) *Fault {
+	of, ok := watchers.ResourceNamed(ctx, hub, r.Object)
+	if !ok {
+		return nil
+	}
+
+	object := hub.Get(ctx, of.GVR, r.Object.Namespace, r.Object.Name).Object
+	if object == nil {
+		return nil
+	}
+
+	fault := r.Reason.Fault(kinds.MetaFrom(object), of, finding.Warning)
+	fault.Row, _ = kinds.RowOf(object, of)
+	fault.Affects, fault.ReadAt = r.Affects, hub.Now()
+
+	return fault
+}

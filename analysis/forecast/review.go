@@ -1,0 +1,98 @@
+package forecast
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"fathom/analysis/forecast/internal/projection"
+	"fathom/internal/coverage"
+	"fathom/internal/diff/edits"
+	"fathom/watchers"
+	"fathom/watchers/kinds"
+)
+
+// reviewTimeout is for two diagnoses of some namespaces, on a slow line.
+const reviewTimeout = time.Minute
+
+// Review is [Run] for changes that have been made: each After is the live object. It projects the cluster without them, and returns
+// the faults that only the present one has. What the new pods report themselves is left out. It sends only reads, and none of a Secret.
+// The error says why there may be more.
+func Review(ctx context.Context, hub *watchers.Hub, made []Change) (*Result, error) {
+	made = slices.DeleteFunc(effective(made), showsOnlyInPods)
+	if len(made) == 0 {
+		return &Result{}, nil
+	}
+
+	f := &forecaster{changes: made, group: hub.Group()}
+	defer f.group.Stop()
+
+	ctx, cancel := context.WithCancel(ctx)
+	if hub.Offers().Has(watchers.Watch) { // a file gives the same answer on a slow machine
+		defer time.AfterFunc(reviewTimeout, cancel).Stop()
+	}
+	defer cancel()
+	defer context.AfterFunc(f.group.Context(), cancel)()
+
+	var undone []Change
+	for _, c := range made {
+		undone = append(undone, Change{Of: c.Of, Before: c.After, After: c.Before})
+	}
+
+	ctx, ledger := coverage.Track(ctx)
+	f.start(ctx, hub, undone)
+
+	earlier := projection.NewState(f.group, f.base, f.before.Now())
+	defer earlier.Close()
+
+	projection.Project(ctx, f.before, earlier, undone, projection.Options{IsSupplied: func(kinds.ObjectName) bool { return true }})
+
+	known := f.newSuppliers(f.before)
+	c := newComparer(made, projection.Outcome{}, f.checksBefore(), f.check(ctx, earlier), func(name kinds.ObjectName) string { return known.of(ctx, name) })
+
+	result := &Result{Changed: len(made), Findings: slices.DeleteFunc(c.newFindings(), c.isSettledByPods)}
+	result.Sort()
+
+	if ctx.Err() != nil { // a state that was read in part differs from the other
+		return &Result{}, errors.New("the comparison has not finished in time")
+	}
+	if gaps := slices.DeleteFunc(ledger.Gaps(), func(gap coverage.Gap) bool { return !gap.Fails() }); len(gaps) > 0 {
+		return result, errors.New(coverage.Describe(gaps))
+	}
+	return result, nil
+}
+
+// disprovedByReadiness are the causes with which no pod becomes ready, or stays so.
+var disprovedByReadiness = []string{"probe", "configuration", "out of memory", "port in use"}
+
+// isSettledByPods reports whether the pods of a changed workload know better. Until all are ready, what is in front of them only waits.
+func (c *comparer) isSettledByPods(f Finding) bool {
+	i, isChanged := c.at[f.Changed]
+	if !isChanged || c.changes[i].After == nil {
+		return false
+	}
+
+	row, _ := kinds.RowOf(c.changes[i].After.DeepCopy(), c.changes[i].Of)
+	w, isWorkload := row.(*kinds.WorkloadRow)
+
+	switch {
+	case !isWorkload:
+		return false
+	case f.Object == f.Changed:
+		return w.AtStrength() && w.Updated > 0 && slices.Contains(disprovedByReadiness, f.Cause)
+	default:
+		return !w.AtStrength()
+	}
+}
+
+// showsOnlyInPods spares the usual rollout, of an image or by a restart, two diagnoses that cannot differ.
+func showsOnlyInPods(c Change) bool {
+	isJudged := func(e edits.Edit) bool {
+		isAnnotation := strings.HasPrefix(e.Field(), "spec.template.metadata.annotations")
+		return !isAnnotation && !strings.HasSuffix(e.Field(), ".image") && !strings.HasSuffix(e.Field(), ".imagePullPolicy")
+	}
+
+	return c.Of.GVR.Group == "apps" && c.Before != nil && c.After != nil && !slices.ContainsFunc(editsOf(c), isJudged)
+}
