@@ -39,13 +39,10 @@ type record struct {
 			AppVersion string `json:"appVersion"`
 		} `json:"metadata"`
 	} `json:"chart"`
-	Config   json.RawMessage `json:"config"`
-	Manifest string          `json:"manifest"`
-	Hooks    []struct {
-		Manifest string   `json:"manifest"`
-		Events   []string `json:"events"`
-	} `json:"hooks"`
-	ApplyMethod string `json:"apply_method"` // "ssa" if Helm 4 has applied it on the server
+	Config      json.RawMessage `json:"config"`
+	Manifest    string          `json:"manifest"`
+	Hooks       []Hook          `json:"hooks"`
+	ApplyMethod string          `json:"apply_method"` // "ssa" if Helm 4 has applied it on the server
 }
 
 // Release is a revision with its values and manifests parsed. Its secrets are in clear text until [Mask] is called.

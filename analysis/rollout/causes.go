@@ -29,6 +29,7 @@ type sighting struct {
 	first, last, traced time.Duration
 	lastRestart         time.Time // of its pod, at first
 	setting             string    // to which it was last traced
+	needsChange         bool      // that setting is the workload's own
 }
 
 // causes is what has been in the way of a revision.
@@ -88,6 +89,17 @@ func (s *sighting) begin(f *diagnosis.Fault, now time.Duration) {
 	}
 }
 
+// outlookOf is one step worse for a symptom that was traced to the workload's own setting. A pod that is only not ready may still
+// get over what its log complains of, so that is not definite.
+func (s *sighting) outlookOf(f *diagnosis.Fault) diagnosis.Outlook {
+	hasStartupTime := f.PodRow != nil && f.PodRow.Probing
+	if !s.needsChange || hasStartupTime {
+		return f.Reason.Outlook
+	}
+
+	return min(f.Reason.Outlook+1, diagnosis.Definite)
+}
+
 // awaitsRetry reports whether a container has had no run since the sighting began. The back-off lasts up to five minutes,
 // also after its cause was repaired.
 func (s *sighting) awaitsRetry(f *diagnosis.Fault) bool {
@@ -127,16 +139,21 @@ func (t *tracker) weigh(ctx context.Context, f *diagnosis.Fault) ending {
 		t.trace(ctx, f, s)
 	}
 
+	if !t.revision.isReviewed && f.ObjectName() == t.ObjectName() {
+		t.revision.isReviewed = true
+		t.review(ctx, f)
+	}
+
 	w, isWorkload := f.Row.(*kinds.WorkloadRow)
 
-	switch lasted := t.clock - s.first; {
+	switch lasted, outlook := t.clock-s.first, s.outlookOf(f); {
 	case s.awaitsRetry(f):
 		return ending{}
-	case f.Reason.Outlook == diagnosis.Definite && isWorkload && w.TimedOut && lasted >= definiteFor:
+	case outlook == diagnosis.Definite && isWorkload && w.TimedOut && lasted >= definiteFor:
 		return ending{Failed, "ProgressDeadlineExceeded"}
-	case f.Reason.Outlook == diagnosis.Definite && lasted >= definiteFor:
+	case outlook == diagnosis.Definite && lasted >= definiteFor:
 		return ending{Failed, "the cause will not pass by itself"}
-	case f.Reason.Outlook == diagnosis.MayPass && lasted >= persistsFor:
+	case outlook == diagnosis.MayPass && lasted >= persistsFor:
 		return ending{Failed, "the cause has persisted for " + figure.Age(persistsFor)}
 	default:
 		return ending{}
@@ -148,14 +165,14 @@ func (t *tracker) trace(ctx context.Context, f *diagnosis.Fault, s *sighting) {
 	chain := t.service.Follow(ctx, f)
 	own := chain.Links[0]
 
-	s.traced = t.clock
+	s.traced, s.needsChange = t.clock, own.NeedsChange
 	t.causes.keep(chain.Links)
 
 	if evidence := joinSentences(own.Because, own.Evidence()); evidence != "" && t.isNews(own.Summary+own.Setting+own.Because) {
-		step := t.maskedStep(typeOf(f), evidence, own.Summary)
+		step := t.maskedStep(typeOf(s.outlookOf(f)), evidence, own.Summary)
 
 		// An error line that was not traced may only be the heading of the error.
-		if log := t.linkOf(own).Log; step.Type == Cause && own.Setting == "" && len(log) > 1 && t.isNews("the log") {
+		if log := linkOf(own, t.masker).Log; step.Type == Cause && own.Setting == "" && len(log) > 1 && t.isNews("the log") {
 			step.Log = log
 		}
 		t.report(step)
@@ -175,8 +192,8 @@ func (t *tracker) trace(ctx context.Context, f *diagnosis.Fault, s *sighting) {
 	}
 }
 
-func typeOf(f *diagnosis.Fault) StepType {
-	if f.Reason.Outlook == diagnosis.Waiting {
+func typeOf(outlook diagnosis.Outlook) StepType {
+	if outlook == diagnosis.Waiting {
 		return Waiting
 	}
 
@@ -184,13 +201,10 @@ func typeOf(f *diagnosis.Fault) StepType {
 }
 
 func (t *tracker) sayCause(f *diagnosis.Fault) (isNews bool) {
-	subject := ""
-	if f.ObjectName() != t.ObjectName() {
-		subject = f.Of.Kind + " " + f.Name + ": "
-	}
+	subject := t.subjectOf(f.ObjectName())
 
-	if isNews = t.isNews(string(typeOf(f)) + subject + f.Short); isNews {
-		t.say(typeOf(f), subject+f.Why, subject+f.Short)
+	if isNews = t.isNews(string(typeOf(f.Reason.Outlook)) + subject + f.Short); isNews {
+		t.say(typeOf(f.Reason.Outlook), subject+f.Why, subject+f.Short)
 	}
 	return isNews
 }

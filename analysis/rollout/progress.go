@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"fathom/internal/figure"
@@ -53,6 +54,15 @@ func describeProgress(w *kinds.WorkloadRow, ready int, knowsPods bool) string {
 	default:
 		return text
 	}
+}
+
+// countedBy leaves out the pods of a DaemonSet on nodes for which it wants none, such as an unreachable one.
+func countedBy(w *kinds.WorkloadRow, pods []*kinds.PodRow) []*kinds.PodRow {
+	if w.Kind != "DaemonSet" || !isUpdated(w) || countReady(pods) < int(w.Desired) {
+		return pods
+	}
+
+	return slices.DeleteFunc(pods, func(p *kinds.PodRow) bool { return p.Class != kinds.PodRunning })
 }
 
 func countReady(pods []*kinds.PodRow) (ready int) {

@@ -1,12 +1,17 @@
 package rollout
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"fathom/analysis/diagnosis"
 	"fathom/analysis/helm"
 	"fathom/internal/mask"
 	"fathom/internal/run"
@@ -18,11 +23,15 @@ import (
 // after one has failed, they are those of the revision before.
 type Release struct {
 	Targets []Target
+	// Others are the manifests that are no targets.
+	Others []*unstructured.Unstructured
 
-	self      Target
-	storage   kinds.Resource
-	record    *kinds.Meta
-	isPending atomic.Bool
+	self    Target
+	storage kinds.Resource
+	history []*kinds.Meta // the newest first
+	decoded *helm.Release
+
+	isPending, hasFailed atomic.Bool
 }
 
 // ReadRelease reads Helm's record of a release.
@@ -45,73 +54,162 @@ func ReadRelease(ctx context.Context, reader watchers.Reader, namespace, name st
 		return nil, fmt.Errorf("%s not found; check the name and the namespace", r.self)
 	}
 
-	r.record = history[0]
-	found := reader.Get(ctx, storage.GVR, namespace, r.record.Name)
+	r.history = history
+	found := reader.Get(ctx, storage.GVR, namespace, history[0].Name)
 	if !found.Found() {
 		return nil, unread(found.Err)
 	}
 
-	decoded, err := helm.Decode(found.Object)
-	if err != nil {
+	if r.decoded, err = helm.Decode(found.Object); err != nil {
 		return nil, fmt.Errorf("%s: %w", r.self, err)
 	}
 
-	r.isPending.Store(isPending(r.record.Labels.Get("status")))
-	objects, _ := helm.Objects(decoded.Manifest)
+	status := history[0].Labels.Get("status")
+	r.isPending.Store(isPending(status))
+	r.hasFailed.Store(status == "failed")
 
-	for _, o := range objects {
-		mask.Learn(ctx, o.Manifest.Object)
-
-		if target, ok := TargetOf(o.Manifest, namespace); ok {
-			target.IsBeingApplied = r.isPending.Load
+	for _, manifest := range manifestsOf(ctx, r.decoded) {
+		if target, ok := TargetOf(manifest, namespace); ok {
+			target.release = r
 			r.Targets = append(r.Targets, target)
+		} else {
+			r.Others = append(r.Others, manifest)
 		}
 	}
 
 	return r, nil
 }
 
+func manifestsOf(ctx context.Context, revision *helm.Release) (all []*unstructured.Unstructured) {
+	objects, _ := helm.Objects(revision.Manifest) // Helm has parsed them
+	for _, o := range objects {
+		mask.Learn(ctx, o.Manifest.Object)
+		all = append(all, o.Manifest)
+	}
+
+	return all
+}
+
+// read returns nil if a revision cannot be read.
+func (r *Release) read(ctx context.Context, reader watchers.Reader, revision *kinds.Meta) *helm.Release {
+	found := reader.Get(ctx, r.storage.GVR, revision.Namespace, revision.Name)
+	if !found.Found() {
+		return nil
+	}
+
+	decoded, _ := helm.Decode(found.Object)
+	return decoded
+}
+
 func isPending(status string) bool { return strings.HasPrefix(status, "pending-") }
 
-// Follow waits for Helm's own result, and returns it. Call it beside those for the targets.
-func (r *Release) Follow(ctx context.Context, reader watchers.Reader, report func(Step)) Step {
+// follow waits for Helm's own result, and returns it.
+func (r *Release) follow(ctx context.Context, service *diagnosis.Service, masker *mask.Exporter, report func(Step)) Step {
 	const readEvery = 3 * time.Second
 
-	status := r.record.Labels.Get("status")
-	stepOf := func(of StepType) Step {
-		step := r.self.step(of, fmt.Sprintf("revision %d has the status %s", helm.Revision(r.record), status))
-		step.Revision = int64(helm.Revision(r.record))
-		return step
-	}
+	hub, record := service.Hub(), r.history[0]
+	status := record.Labels.Get("status")
+	describe := func() string { return fmt.Sprintf("revision %d has the status %s", helm.Revision(record), status) }
 
 	if isPending(status) {
-		report(stepOf(Progress))
+		report(r.step(Progress, describe()))
 	}
 	for isPending(status) && run.Sleep(ctx, readEvery, nil) {
-		if found := reader.Get(ctx, r.storage.GVR, r.record.Namespace, r.record.Name); found.Found() {
+		if found := hub.Get(ctx, r.storage.GVR, record.Namespace, record.Name); found.Found() {
 			status = found.Object.GetLabels()["status"]
+			latest, _ := helm.Decode(found.Object)
+			r.decoded = cmp.Or(latest, r.decoded)
 		} else if found.Absent() {
 			status = "uninstalled"
 		}
 	}
-	if r.isPending.Load() && !isPending(status) {
-		run.Sleep(ctx, readEvery, nil) // until the watches have Helm's last writes
-		r.isPending.Store(false)
-	}
 
-	end := stepOf(End)
+	end, why := r.step(End, describe()), masker.Text(r.decoded.WhyFailed(ctx))
 	switch {
 	case isPending(status):
 		end.Outcome = TimedOut
 	case status == "deployed":
 		end.Outcome = Complete
-	case status == "superseded":
-		end.Outcome = Superseded
+		r.noteRollback(ctx, hub, masker, &end, report)
 	case strings.HasPrefix(status, "uninstall"):
 		end.Outcome = Deleted
+	case status == "superseded" && why == "":
+		end.Outcome = Superseded
 	default:
-		end.Outcome = Failed
+		r.hasFailed.Store(true)
+		end.Outcome, end.Summary = Failed, why
+		r.explainHooks(ctx, service, masker, &end)
+		report(r.step(Cause, cmp.Or(end.Summary, end.Message)))
+	}
+
+	if r.isPending.Load() && !isPending(status) {
+		run.Sleep(ctx, readEvery, nil) // until the watches have Helm's last writes
+		r.isPending.Store(false)
 	}
 
 	return end
+}
+
+func (r *Release) step(of StepType, message string) Step {
+	step := r.self.step(of, message)
+	step.Revision = int64(helm.Revision(r.history[0]))
+
+	return step
+}
+
+// noteRollback warns if the revision that was asked for has failed. Whether Helm or a person has rolled it back is not recorded.
+func (r *Release) noteRollback(ctx context.Context, reader watchers.Reader, masker *mask.Exporter, end *Step, report func(Step)) {
+	restored := r.decoded.RollsBackTo()
+	if restored == 0 {
+		return
+	}
+
+	end.Message += fmt.Sprintf(", and is a rollback to revision %d", restored)
+	if len(r.history) < 2 {
+		return
+	}
+
+	if before := r.read(ctx, reader, r.history[1]); before != nil && before.WhyFailed(ctx) != "" {
+		text := fmt.Sprintf("revision %d was rolled back: %s", helm.Revision(r.history[1]), before.WhyFailed(ctx))
+		report(r.step(Warning, masker.Text(text)))
+	}
+}
+
+// warnOfSuccessor is for a tracker that has started before Helm wrote the revision that was meant.
+func (r *Release) warnOfSuccessor(ctx context.Context, reader watchers.Reader, report func(Step)) {
+	history, _ := helm.History(ctx, reader, r.storage, r.self.Namespace, r.self.Name) // it was readable at the start
+	if len(history) > 0 && helm.Revision(history[0]) > helm.Revision(r.history[0]) {
+		report(r.step(Warning, fmt.Sprintf("revision %d was written meanwhile, and was not followed", helm.Revision(history[0]))))
+	}
+}
+
+// explainHooks follows the first failed hook to its cause, unless its delete policy has removed it.
+func (r *Release) explainHooks(ctx context.Context, service *diagnosis.Service, masker *mask.Exporter, end *Step) {
+	hooks := r.decoded.FailedHooks()
+	if len(hooks) == 0 {
+		return
+	}
+
+	hook := hooks[0]
+	end.Summary = masker.Text(fmt.Sprintf("%s hook %s %s has failed", strings.Join(hook.Events, "/"), hook.Kind, hook.Name))
+
+	objects, _ := helm.Objects(hook.Manifest)
+	gvr, runsPods := map[string]schema.GroupVersionResource{"Job": kinds.Jobs(), "Pod": kinds.Pods()}[hook.Kind]
+	if !runsPods || len(objects) == 0 {
+		return
+	}
+
+	masker.Learn(objects[0].Manifest.Object)
+	target := Target{Of: kinds.ResourceOf(gvr), Namespace: cmp.Or(objects[0].Manifest.GetNamespace(), r.self.Namespace), Name: hook.Name}
+
+	switch j := judge(ctx, service, object{target, true}); {
+	case j.isAbsent:
+		end.Summary += ", and was deleted with its log"
+	case j.fault != nil:
+		links := service.Follow(mask.Learning(ctx, masker), j.fault).Links
+		end.Summary += ": " + masker.Text(links[0].Summary)
+		for _, entry := range links {
+			end.Chain = append(end.Chain, linkOf(entry, masker))
+		}
+	}
 }

@@ -10,12 +10,13 @@ import (
 
 	"fathom/analysis/diagnosis"
 	"fathom/internal/diff/linediff"
+	"fathom/internal/mask"
 	"fathom/watchers/etcd/codec"
 )
 
 func (t *tracker) describeEnd(end ending) Step {
 	step := t.maskedStep(End, end.why, "")
-	step.Outcome = end.outcome
+	step.Outcome, step.Warnings = end.outcome, t.warnings
 
 	if end.outcome == Complete || t.revision == nil {
 		return step
@@ -25,7 +26,7 @@ func (t *tracker) describeEnd(end ending) Step {
 	if hasPassed := t.stability.isStable && end.outcome != Failed; !hasPassed && len(t.causes.chain) > 0 {
 		step.Summary = t.masker.Text(t.causes.chain[0].Summary)
 		for _, entry := range t.causes.chain {
-			step.Chain = append(step.Chain, t.linkOf(entry))
+			step.Chain = append(step.Chain, linkOf(entry, t.masker))
 		}
 	}
 	if t.revision.previous != nil {
@@ -35,10 +36,10 @@ func (t *tracker) describeEnd(end ending) Step {
 	return step
 }
 
-func (t *tracker) linkOf(e *diagnosis.Entry) Link {
+func linkOf(e *diagnosis.Entry, masker *mask.Exporter) Link {
 	return Link{
 		Object: diagnosis.Describe(e.ObjectName()), Cause: e.Cause, Pod: e.Pod,
-		Why: t.masker.Text(joinSentences(e.Reason(), e.Setting, e.Step)), Log: e.QuoteExcerpt(t.masker),
+		Why: masker.Text(joinSentences(e.Reason(), e.Setting, e.Step)), Log: e.QuoteExcerpt(masker),
 	}
 }
 

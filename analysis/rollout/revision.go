@@ -15,6 +15,8 @@ import (
 
 	"fathom/analysis/revisions"
 	"fathom/analysis/status"
+	"fathom/internal/diff/edits"
+	"fathom/internal/manifests"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
@@ -30,7 +32,8 @@ type revision struct {
 	kept     revisions.Revision
 	previous *corev1.PodTemplateSpec // nil for the first
 
-	triedAt string // the workload's resourceVersion
+	triedAt    string // the workload's resourceVersion
+	isReviewed bool   // while something held it up
 }
 
 func typedTemplate(r revisions.Revision) *corev1.PodTemplateSpec {
@@ -42,6 +45,14 @@ func typedTemplate(r revisions.Revision) *corev1.PodTemplateSpec {
 
 func templateOf(workload *unstructured.Unstructured) *corev1.PodTemplateSpec {
 	return typedTemplate(revisions.Revision{Template: revisions.PodTemplate(workload.Object)})
+}
+
+// hasTemplateOf allows for what others add to a pod template.
+func (r *revision) hasTemplateOf(manifest *unstructured.Unstructured) bool {
+	path := []string{"spec", "template"}
+	toManifest := edits.Edit{Was: edits.At(manifests.WithDefaults(r.object).Object, path), Is: edits.At(manifests.WithDefaults(manifest).Object, path)}
+
+	return toManifest.OnlyRemovesFields()
 }
 
 // isShownBy reports whether the watch and the last read agree. Right after a write, the watch still has the old status.
@@ -87,6 +98,9 @@ func (t *tracker) pin(ctx context.Context, row feed.Row) (ending, error) {
 		t.setProgress("waiting for image " + strings.Join(missing, ", ") + " in the pod template")
 	case found.Absent() && t.isBeingApplied():
 		t.setProgress("waiting for it to be created")
+	case found.Absent() && t.hasTTL():
+		t.warn("not judged: it does not exist, as after its ttlSecondsAfterFinished")
+		return ending{Complete, "no Job is left to wait for"}, nil
 	case found.Absent():
 		return ending{Unknown, "not found; check the name and the namespace"}, nil
 	default:
@@ -95,6 +109,10 @@ func (t *tracker) pin(ctx context.Context, row feed.Row) (ending, error) {
 	}
 
 	return ending{}, nil
+}
+
+func (t Target) hasTTL() bool {
+	return t.manifest != nil && edits.At(t.manifest.Object, []string{"spec", "ttlSecondsAfterFinished"}) != nil
 }
 
 // update takes a later version of the object, which is nil if that is gone.

@@ -4,7 +4,10 @@ package rollout
 
 import (
 	"context"
+	"strings"
 	"time"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/analysis/diagnosis"
 	"fathom/internal/mask"
@@ -21,10 +24,13 @@ type Target struct {
 
 	// Images have to be in the pod template before its rollout counts.
 	Images []string
-	// IsBeingApplied reports whether the object may still be created or changed as a part of the same release. It may be nil.
-	IsBeingApplied func() bool
 	// Masker has learned the manifests that the target is from. It may be nil.
 	Masker *mask.Exporter
+	// Observe gets the state after each look, in the tracker's goroutine. It may be nil.
+	Observe func(State)
+
+	manifest *unstructured.Unstructured // may be nil
+	release  *Release                   // likewise
 }
 
 // ObjectName returns the target's name.
@@ -34,7 +40,8 @@ func (t Target) ObjectName() kinds.ObjectName {
 
 func (t Target) String() string { return diagnosis.Describe(t.ObjectName()) }
 
-func (t Target) isBeingApplied() bool { return t.IsBeingApplied != nil && t.IsBeingApplied() }
+// isBeingApplied reports whether the object may still be created or changed as a part of the same release.
+func (t Target) isBeingApplied() bool { return t.release != nil && t.release.isPending.Load() }
 
 // Outcome is how a rollout has ended. The values appear in JSON.
 type Outcome string
@@ -79,6 +86,10 @@ type Step struct {
 	Outcome Outcome  `json:"outcome,omitempty"`
 	Chain   []Link   `json:"chain,omitempty"`
 	Diff    []string `json:"diff,omitempty"` // of the pod template, against the previous revision
+	// Warnings repeats those of its earlier steps that concern the rollout.
+	Warnings []string `json:"warnings,omitempty"`
+
+	isOfReading bool // the warning is of what fathom may not or cannot read, and not of the rollout
 }
 
 // Text returns the step in one line, without its target.
@@ -86,6 +97,8 @@ func (s Step) Text() string {
 	switch {
 	case s.Type != End:
 		return string(s.Type) + ": " + s.Message
+	case len(s.Warnings) > 0 && s.Outcome == Complete:
+		return string(s.Outcome) + ": " + s.Message + "; warning: " + strings.Join(s.Warnings, "; ")
 	case s.Summary == "", s.Summary == s.Message:
 		return string(s.Outcome) + ": " + s.Message
 	default:

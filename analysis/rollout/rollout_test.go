@@ -19,7 +19,7 @@ import (
 )
 
 // TestCases plays the files in testdata. Each section is named after a time, and has the [state] from then on. The last one
-// is named "follow TYPE [IMAGE]", and has the steps. FATHOM_UPDATE=1 writes these; then read the difference.
+// is named "follow TYPE [IMAGE]" or "follow release", and has the steps. FATHOM_UPDATE=1 writes these; then read the difference.
 func TestCases(t *testing.T) {
 	files, _ := filepath.Glob("testdata/*.txtar")
 	if len(files) == 0 {
@@ -72,8 +72,17 @@ func play(t *testing.T, states []txtar.File, args []string) string {
 		fmt.Fprintln(&out, time.Since(w.began).Truncate(10*time.Second), step.Text())
 	}
 
-	of, _ := ResourceNamed(args[0])
 	service := diagnosis.New(watchers.NewHubOf(group, w, watchers.Options{}), nil)
+	if args[0] == "release" {
+		followRelease(ctx, t, service, func(step Step) {
+			if step.Type != Progress { // the order of these is that of goroutines
+				fmt.Fprintln(&out, time.Since(w.began).Truncate(10*time.Second), step.Kind, step.Text())
+			}
+		})
+		return out.String()
+	}
+
+	of, _ := ResourceNamed(args[0])
 	end := Follow(ctx, service, Target{Of: of, Namespace: "shop", Name: "web", Images: args[1:]}, DefaultSettle, report)
 
 	report(end)

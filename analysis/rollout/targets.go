@@ -41,7 +41,7 @@ func ResourceNamed(word string) (_ kinds.Resource, ok bool) {
 // TargetOf returns the target that a manifest describes. namespace is for one that names none.
 func TargetOf(o *unstructured.Unstructured, namespace string) (_ Target, ok bool) {
 	of, ok := ResourceNamed(o.GetKind() + "." + o.GroupVersionKind().Group)
-	return Target{Of: of, Namespace: cmp.Or(o.GetNamespace(), namespace), Name: o.GetName()}, ok
+	return Target{Of: of, Namespace: cmp.Or(o.GetNamespace(), namespace), Name: o.GetName(), manifest: o}, ok
 }
 
 // Select returns the objects of some resources, or of all, that have some labels. The ReplicaSets of a Deployment and the Jobs

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -55,7 +56,11 @@ type tracker struct {
 	causes    causes
 	traffic   traffic
 
+	counted  State
+	obstacle *diagnosis.Fault // at the last look; may be nil
+
 	progress string
+	warnings []string
 	said     sets.Set[string]
 }
 
@@ -77,7 +82,8 @@ func (t *tracker) close() {
 
 func (t *tracker) run(ctx context.Context) ending {
 	for again := true; again; again = run.Sleep(ctx, lookEvery, nil) {
-		if end := t.look(ctx); end.outcome != "" {
+		end := t.look(ctx)
+		if t.publish(); end.outcome != "" {
 			return end
 		}
 	}
@@ -112,7 +118,7 @@ func (t *tracker) look(ctx context.Context) ending {
 	}
 
 	for _, gap := range t.verdicts.Progress().Gaps {
-		t.warn(gap.String())
+		t.warnOfReading(gap.String())
 	}
 
 	if job, ok := seen.row.(*kinds.JobRow); ok {
@@ -155,7 +161,9 @@ func (t *tracker) missRead(why string, isFinal bool) ending {
 	}
 
 	if t.unread == "" {
-		t.say(Warning, "cannot be read, retrying: "+why, "stale: "+why)
+		step := t.maskedStep(Warning, "cannot be read, retrying: "+why, "stale: "+why)
+		step.isOfReading = true
+		t.report(step)
 	}
 	t.unread, t.progress = why, ""
 
@@ -171,14 +179,15 @@ func (t *tracker) tick() {
 
 func (t *tracker) lookAtWorkload(ctx context.Context, w *kinds.WorkloadRow, seen *observation) ending {
 	if err := t.revision.identify(ctx, t.hub, w); err != nil && ctx.Err() == nil {
-		t.warn("the newest pod stands for the new revision: " + watchers.Explain(err))
+		t.warnOfReading("the newest pod stands for the new revision: " + watchers.Explain(err))
 	}
 	if why := whyHeld(w); why != "" && !t.isBeingApplied() {
+		t.review(ctx, nil)
 		return ending{Paused, why}
 	}
 
 	isJudged := t.verdicts.Progress().Done // asked first, so that it holds for the obstacles below
-	pods := t.revision.podsAmong(seen.pods, w)
+	pods := countedBy(w, t.revision.podsAmong(seen.pods, w))
 	obstacle := t.verdicts.Obstacle(w, pods)
 	if inFront := t.findTrafficObstacle(ctx, seen.services, pods); obstacle == nil && isUpdated(w) {
 		obstacle = inFront
@@ -190,9 +199,14 @@ func (t *tracker) lookAtWorkload(ctx context.Context, w *kinds.WorkloadRow, seen
 	stableFor := t.stability.observe(isStable, pods, t.clock)
 	needed := t.stability.needed(t.settle)
 
+	if t.count(ready, int(w.Desired), obstacle); !knowsPods {
+		t.counted.Done = int(max(0, w.Ready-(w.Current-w.Updated))) // at least
+	}
+
 	progress := describeProgress(w, ready, knowsPods)
 	if isStable && stableFor >= needed && isJudged {
-		return ending{Complete, progress + "; stable for " + figure.Age(needed)}
+		t.review(ctx, nil) // now that no old pod hides what has broken
+		return t.complete(progress+"; stable for "+figure.Age(needed), seen.pods)
 	}
 	if isStable {
 		progress += "; settling for " + figure.Age(needed)
@@ -203,10 +217,26 @@ func (t *tracker) lookAtWorkload(ctx context.Context, w *kinds.WorkloadRow, seen
 	return t.weigh(ctx, obstacle)
 }
 
+// complete is for a workload whose pods are stable. After a failed release, those may be the pods of an earlier one.
+func (t *tracker) complete(progress string, pods []*kinds.PodRow) ending {
+	if t.release != nil && t.release.hasFailed.Load() && !t.revision.hasTemplateOf(t.manifest) {
+		return ending{Failed, "the release has failed, and the pods that run do not have its template"}
+	}
+
+	terminating := slices.DeleteFunc(slices.Clone(pods), func(p *kinds.PodRow) bool { return p.Class != kinds.PodTerminating })
+	if len(terminating) > 0 {
+		progress += "; " + figure.IsAre(len(terminating), "old pod") + " still terminating"
+	}
+
+	return ending{Complete, progress}
+}
+
 func hasFinished(job *kinds.JobRow) bool { return job.Status == "Complete" || job.Status == "Failed" }
 
 func (t *tracker) lookAtJob(ctx context.Context, job *kinds.JobRow, pods []*kinds.PodRow) ending {
 	progress := fmt.Sprintf("%d of %d succeeded, %d active, %d failed", job.Succeeded, max(job.Completions, 1), job.Active, job.Failed)
+
+	t.count(int(job.Succeeded), int(max(job.Completions, 1)), nil)
 
 	switch job.Status {
 	case "Complete":
@@ -219,6 +249,7 @@ func (t *tracker) lookAtJob(ctx context.Context, job *kinds.JobRow, pods []*kind
 	t.causes.noteProgress(int(job.Succeeded))
 
 	obstacle := t.verdicts.Obstacle(job, pods)
+	t.obstacle = obstacle
 	end := t.weigh(ctx, obstacle)
 
 	// backoffLimit says how often its program may fail.
@@ -242,7 +273,16 @@ func (t *tracker) setProgress(text string) {
 
 func (t *tracker) warn(text string) {
 	if t.isNews(text) {
+		t.warnings = append(t.warnings, t.masker.Text(text))
 		t.say(Warning, text, "")
+	}
+}
+
+func (t *tracker) warnOfReading(text string) {
+	if t.isNews(text) {
+		step := t.maskedStep(Warning, text, "")
+		step.isOfReading = true
+		t.report(step)
 	}
 }
 

@@ -26,15 +26,17 @@ import (
 type state struct {
 	Revision int   // 2 by default
 	Replicas int32 // 1 by default
-	// Old and New are the states of the pods: ready, unready, crashing, or the reason for which a container waits.
-	Old, New []string
-	Message  string // of that container
-	Restarts int32
-	Log      string
+	// Old and New are the states of the pods: ready, terminating, unready, crashing, or the reason for which a container waits.
+	Old, New       []string
+	Message        string // of that container
+	Restarts       int32
+	OldPod, NewPod corev1.PodSpec // what the templates have besides
+	Log            string
 
 	Paused, TimedOut, Deleted bool
-	Forbidden                 string // a resource
-	Objects                   string // further ones, in YAML
+	Forbidden                 string   // a resource
+	Objects                   string   // further ones, in YAML
+	Records                   []record // of the Helm release shop, from revision 1 on
 }
 
 // world is an origin whose controllers have already done their work.
@@ -68,19 +70,25 @@ func (w *world) OpenLog(_, _, _ string, _ bool) (io.ReadCloser, error) {
 
 func (w *world) meta(name string, revision int) metav1.ObjectMeta {
 	return metav1.ObjectMeta{
-		Namespace: "shop", Name: name, UID: types.UID(name), ResourceVersion: fmt.Sprint(w.version), Generation: w.version,
+		Namespace: "shop", Name: name, UID: types.UID(name), ResourceVersion: fmt.Sprint(w.version), Generation: w.version + 1,
 		CreationTimestamp: metav1.NewTime(w.began), Labels: map[string]string{"app": "web", "version": fmt.Sprint(revision)},
 	}
 }
 
-func (w *world) template(revision int) corev1.PodTemplateSpec {
-	password := corev1.EnvVar{Name: "DB_PASSWORD", Value: fmt.Sprint("correct-horse-", revision)}
-	container := corev1.Container{Name: "app", Image: fmt.Sprint("web:", revision), Env: []corev1.EnvVar{password}}
-
-	return corev1.PodTemplateSpec{
-		ObjectMeta: metav1.ObjectMeta{Labels: w.meta("", revision).Labels},
-		Spec:       corev1.PodSpec{Containers: []corev1.Container{container}},
+func (w *world) template(s state, revision int) corev1.PodTemplateSpec {
+	spec := *s.OldPod.DeepCopy()
+	if revision == s.Revision {
+		spec = *s.NewPod.DeepCopy()
 	}
+	if len(spec.Containers) == 0 {
+		spec.Containers = []corev1.Container{{}}
+	}
+
+	app := &spec.Containers[0]
+	app.Name, app.Image = "app", fmt.Sprint("web:", revision)
+	app.Env = append(app.Env, corev1.EnvVar{Name: "DB_PASSWORD", Value: fmt.Sprint("correct-horse-", revision)})
+
+	return corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: w.meta("", revision).Labels}, Spec: spec}
 }
 
 func ownedBy(kind, name string) []metav1.OwnerReference {
@@ -95,7 +103,7 @@ func (w *world) enter(t *testing.T, s state) {
 	var sets, pods []runtime.Object
 	for revision, states := range map[int][]string{s.Revision - 1: s.Old, s.Revision: s.New} {
 		set := &appsv1.ReplicaSet{ObjectMeta: w.meta(fmt.Sprint("web-", revision), revision)}
-		set.OwnerReferences, set.Spec.Template = ownedBy("Deployment", "web"), w.template(revision)
+		set.OwnerReferences, set.Spec.Template = ownedBy("Deployment", "web"), w.template(s, revision)
 		set.Annotations = map[string]string{"deployment.kubernetes.io/revision": fmt.Sprint(revision)}
 		sets = append(sets, set)
 
@@ -108,6 +116,9 @@ func (w *world) enter(t *testing.T, s state) {
 	w.Put(kinds.ResourceOf(kinds.Pods()), pods...)
 	w.Put(kinds.ResourceOf(kinds.Deployments()), w.deployments(s)...)
 	w.PutYAML(t, s.Objects)
+	if s.Records != nil {
+		w.putRecords(t, s.Records)
+	}
 
 	for _, resource := range stored.BuiltIn() {
 		if resource.Name == s.Forbidden {
@@ -122,11 +133,14 @@ func (w *world) deployments(s state) []runtime.Object {
 	}
 
 	d := &appsv1.Deployment{ObjectMeta: w.meta("web", s.Revision)}
-	d.Spec = appsv1.DeploymentSpec{Replicas: &s.Replicas, Paused: s.Paused, Template: w.template(s.Revision)}
+	d.Spec = appsv1.DeploymentSpec{Replicas: &s.Replicas, Paused: s.Paused, Template: w.template(s, s.Revision)}
 	d.Spec.Selector = &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}
-	d.Status = appsv1.DeploymentStatus{ObservedGeneration: w.version, UpdatedReplicas: int32(len(s.New))}
+	d.Status = appsv1.DeploymentStatus{ObservedGeneration: d.Generation, UpdatedReplicas: int32(len(s.New))}
 
 	for _, podState := range append(s.Old, s.New...) {
+		if podState == "terminating" {
+			continue
+		}
 		if d.Status.Replicas++; podState == "ready" {
 			d.Status.ReadyReplicas++
 			d.Status.AvailableReplicas++
@@ -140,7 +154,7 @@ func (w *world) deployments(s state) []runtime.Object {
 }
 
 func (w *world) pod(s state, revision, i int, podState string) *corev1.Pod {
-	pod := &corev1.Pod{ObjectMeta: w.meta(fmt.Sprintf("web-%d-%c", revision, 'a'+i), revision), Spec: w.template(revision).Spec}
+	pod := &corev1.Pod{ObjectMeta: w.meta(fmt.Sprintf("web-%d-%c", revision, 'a'+i), revision), Spec: w.template(s, revision).Spec}
 	pod.OwnerReferences, pod.Spec.NodeName = ownedBy("ReplicaSet", fmt.Sprint("web-", revision)), "worker"
 	pod.Labels["pod-template-hash"] = fmt.Sprint(revision)
 
@@ -155,6 +169,8 @@ func (w *world) pod(s state, revision, i int, podState string) *corev1.Pod {
 	switch podState {
 	case "ready":
 		status.Ready, ready.Status = true, corev1.ConditionTrue
+	case "terminating":
+		pod.DeletionTimestamp = new(metav1.NewTime(w.began.Add(time.Hour)))
 	case "unready":
 	case "crashing":
 		status.State = corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CrashLoopBackOff"}}

@@ -15,7 +15,6 @@ import (
 	"fathom/cmd/fathom/app"
 	"fathom/internal/run"
 	"fathom/theme"
-	"fathom/views"
 )
 
 // The exit codes of follow, besides 0 and exitFailed.
@@ -27,6 +26,7 @@ const (
 type followFlags struct {
 	isRecursive            bool
 	out, selector, release string
+	failOn                 string
 	files, images          []string
 	settle, timeout        time.Duration
 }
@@ -39,7 +39,8 @@ func newFollow(f *flags) *cobra.Command {
 		Long: `Follow Deployments, StatefulSets, DaemonSets, ReplicaSets and Jobs. Always read-only.
 A rollout is complete when its pods are updated and stable, and its Services and
 routes have no new fault. A cause is printed at once, and fails the rollout only
-if it will not pass by itself or has persisted.
+if it will not pass by itself or has persisted. What the forecast would have said
+of the change is a warning, as is a fault of any other object of -f or --release.
 
 Exits 0 if all are complete, 3 if one has failed or was paused, superseded or
 deleted, 1 if one could not be read, and 4 after --timeout.`,
@@ -69,6 +70,7 @@ deleted, 1 if one could not be read, and 4 after --timeout.`,
 	fl.BoolVarP(&o.isRecursive, "recursive", "R", false, recursiveUsage)
 	fl.StringVar(&o.release, "release", "", "follow a Helm release and its workloads")
 	fl.StringArrayVar(&o.images, "image", nil, "first wait until the pod template has this image")
+	fl.Var(oneOf{&o.failOn, []string{"warning"}}, "fail-on", "with warning, also exit with code 3 if a rollout has one")
 	fl.DurationVar(&o.settle, "settle", rollout.DefaultSettle, "how long the updated pods have to be stable")
 	fl.DurationVar(&o.timeout, "timeout", 15*time.Minute, "time limit for the rollout")
 
@@ -114,34 +116,31 @@ func (o followFlags) follow(ctx context.Context, f *flags, wanted wantedTargets)
 		selection = ""
 	}
 
-	targets, release, err := o.resolve(inTime, env.Hub, wanted, namespace, selection)
+	batch, err := o.resolve(inTime, env.Hub, wanted, namespace, selection)
 	if err != nil {
 		return err
 	}
 
-	outcomes := o.followAll(inTime, env, targets, release)
-	return cmp.Or(context.Cause(ctx), exitCodeOfOutcomes(outcomes))
+	printer := &stepPrinter{out: stdout, asJSON: o.out == "json", began: time.Now()}
+	summary := batch.Follow(inTime, env.Diagnosis(), o.settle, printer.print)
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+
+	printer.printSummary(summary)
+	return o.exitCodeOf(summary)
 }
 
-// followAll accepts a nil release.
-func (o followFlags) followAll(ctx context.Context, env *views.Env, targets []rollout.Target, release *rollout.Release) []rollout.Outcome {
-	printer := &stepPrinter{out: stdout, asJSON: o.out == "json", began: time.Now()}
-
-	var all []func() rollout.Step
-	for _, target := range targets {
-		all = append(all, func() rollout.Step { return rollout.Follow(ctx, env.Diagnosis(), target, o.settle, printer.print) })
-	}
-	if release != nil {
-		all = append(all, func() rollout.Step { return release.Follow(ctx, env.Hub, printer.print) })
+func (o followFlags) exitCodeOf(summary rollout.Summary) error {
+	var outcomes []rollout.Outcome
+	for _, end := range summary.Ends {
+		outcomes = append(outcomes, end.Outcome)
 	}
 
-	run.Each(env.Group.Context(), env.Group.Child(), len(all), all, func(follow func() rollout.Step) {
-		if end := follow(); !errors.Is(ctx.Err(), context.Canceled) { // a signal is no ending of the rollout
-			printer.print(end)
-		}
-	})
-
-	return printer.outcomes
+	if o.failOn != "" && len(summary.Warnings) > 0 {
+		return exitNotComplete
+	}
+	return exitCodeOfOutcomes(outcomes)
 }
 
 // exitCodeOfOutcomes puts what is known to have gone wrong before what is not known.

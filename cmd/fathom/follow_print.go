@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"sync"
 	"time"
 
 	"fathom/analysis/rollout"
@@ -13,23 +12,14 @@ import (
 	"fathom/views"
 )
 
-// stepPrinter writes the steps of several rollouts, and keeps how they have ended. It is safe for concurrent use.
+// stepPrinter writes the steps of several rollouts.
 type stepPrinter struct {
 	out    io.Writer
 	asJSON bool
 	began  time.Time
-
-	mu       sync.Mutex
-	outcomes []rollout.Outcome
 }
 
 func (p *stepPrinter) print(step rollout.Step) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-
-	if step.Type == rollout.End {
-		p.outcomes = append(p.outcomes, step.Outcome)
-	}
 	if p.asJSON {
 		line, _ := json.Marshal(step) // it has only texts, numbers and the present time
 		fmt.Fprintf(p.out, "%s\n", views.EscapeJSON(line))
@@ -45,6 +35,30 @@ func (p *stepPrinter) print(step rollout.Step) {
 		p.printQuote(strings.TrimSuffix("Log of pod "+link.Pod, " of pod "), link.Log)
 	}
 	p.printQuote("Pod template, against the previous revision", step.Diff)
+}
+
+// printSummary makes the last line true of the whole. One workload's end already is.
+func (p *stepPrinter) printSummary(summary rollout.Summary) {
+	isSaid := len(summary.Ends) == 1 && len(summary.Ends[0].Warnings) == len(summary.Warnings)
+	if p.asJSON || isSaid {
+		return
+	}
+
+	var parts []string
+	for _, end := range summary.Ends {
+		if end.Outcome != rollout.Complete {
+			parts = append(parts, fmt.Sprintf("%s: %s %s", end.Outcome, end.Kind, end.Name))
+		}
+	}
+
+	if len(parts) == 0 && len(summary.Warnings) == 0 {
+		parts = append(parts, "all complete")
+	}
+	for _, warning := range summary.Warnings {
+		parts = append(parts, "warning: "+warning)
+	}
+
+	p.printLine("Result: " + strings.Join(parts, "; "))
 }
 
 // printQuote begins each line with a bar, because CI systems run the commands that they find at the start of one.

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation"
 
@@ -24,8 +25,9 @@ import (
 
 // wantedTargets is what the command line says, before the cluster is asked.
 type wantedTargets struct {
-	named []rollout.Target // their namespace may be empty
-	types []kinds.Resource // for the selector
+	named  []rollout.Target             // their namespace may be empty
+	types  []kinds.Resource             // for the selector
+	others []*unstructured.Unstructured // the manifests that are no targets
 
 	masker *mask.Exporter // it has learned the manifests
 }
@@ -68,8 +70,12 @@ func (o followFlags) parse(ctx context.Context, args []string, stdin io.Reader) 
 	for _, m := range input.Manifests {
 		wanted.masker.Learn(m.Object.Object)
 
-		if target, ok := rollout.TargetOf(m.Object, ""); ok && !m.IsHook() {
+		switch target, isTarget := rollout.TargetOf(m.Object, ""); {
+		case m.IsHook():
+		case isTarget:
 			wanted.named = append(wanted.named, target)
+		default:
+			wanted.others = append(wanted.others, m.Object)
 		}
 	}
 
@@ -119,46 +125,48 @@ func parseTargets(args []string, hasSelector bool) (wanted wantedTargets, err er
 	return wanted, nil
 }
 
-// resolve returns each target once. The release is nil without --release.
+// resolve returns each target once.
 func (o followFlags) resolve(
 	ctx context.Context,
 	reader watchers.Reader,
 	wanted wantedTargets,
 	namespace, selection string,
-) (targets []rollout.Target, release *rollout.Release, err error) {
-	if watchers.Several(namespace) && (len(wanted.named) > 0 || o.release != "") {
-		return nil, nil, usageError{fmt.Errorf("-n %s: a name needs one namespace", namespace)}
+) (batch rollout.Batch, err error) {
+	if watchers.Several(namespace) && (len(wanted.named)+len(wanted.others) > 0 || o.release != "") {
+		return batch, usageError{fmt.Errorf("-n %s: a name needs one namespace", namespace)}
 	}
 
+	batch = rollout.Batch{Others: wanted.others, Namespace: namespace, Masker: wanted.masker}
 	add := func(more []rollout.Target) {
 		for _, target := range more {
 			target.Namespace, target.Masker = cmp.Or(target.Namespace, namespace), wanted.masker
-			if !slices.ContainsFunc(targets, func(t rollout.Target) bool { return t.ObjectName() == target.ObjectName() }) {
-				targets = append(targets, target)
+			if !slices.ContainsFunc(batch.Targets, func(t rollout.Target) bool { return t.ObjectName() == target.ObjectName() }) {
+				batch.Targets = append(batch.Targets, target)
 			}
 		}
 	}
 
 	if o.release != "" {
-		if release, err = rollout.ReadRelease(mask.Learning(ctx, wanted.masker), reader, namespace, o.release); err != nil {
-			return nil, nil, err
+		if batch.Release, err = rollout.ReadRelease(mask.Learning(ctx, wanted.masker), reader, namespace, o.release); err != nil {
+			return batch, err
 		}
-		add(release.Targets)
+		add(batch.Release.Targets)
+		batch.Others = append(batch.Others, batch.Release.Others...)
 	}
 
 	if o.selector != "" {
 		selected, err := rollout.Select(ctx, reader, selection, o.selector, wanted.types)
 		if err != nil {
-			return nil, nil, err
+			return batch, err
 		}
 		if len(selected) == 0 {
-			return nil, nil, fmt.Errorf("no workload or Job in %s has the labels %s", cmp.Or(selection, "any namespace"), o.selector)
+			return batch, fmt.Errorf("no workload or Job in %s has the labels %s", cmp.Or(selection, "any namespace"), o.selector)
 		}
 		add(selected)
 	}
 
-	if add(wanted.named); len(targets) == 0 && release == nil {
-		return nil, nil, errors.New("nothing to follow: the manifests have no Deployment, StatefulSet, DaemonSet, ReplicaSet or Job")
+	if add(wanted.named); !batch.HasWorkloads() {
+		return batch, errors.New("nothing to follow: the manifests have no workload or Job")
 	}
-	return targets, release, rollout.ExpectImages(ctx, reader, targets, o.images)
+	return batch, rollout.ExpectImages(ctx, reader, batch.Targets, o.images)
 }

@@ -82,3 +82,27 @@ func TestAliasCalledFollowStillOpens(t *testing.T) {
 		}
 	}
 }
+
+func TestFollowEndsWithWhatHoldsOfTheWhole(t *testing.T) {
+	web := rollout.Step{Type: rollout.End, Kind: "Deployment", Name: "web", Outcome: rollout.Complete}
+	release := rollout.Step{Type: rollout.End, Kind: "Helm release", Name: "shop", Outcome: rollout.Failed}
+
+	for _, c := range []struct {
+		summary      rollout.Summary
+		line         string
+		code, strict error
+	}{
+		{rollout.Summary{Ends: []rollout.Step{web}}, "", nil, nil},
+		{rollout.Summary{Ends: []rollout.Step{web, web}}, "Result: all complete\n", nil, nil},
+		{rollout.Summary{Ends: []rollout.Step{release, web}}, "Result: failed: Helm release shop\n", exitCode(3), exitCode(3)},
+		{rollout.Summary{Ends: []rollout.Step{web}, Warnings: []string{"Rollout api: paused"}}, "Result: warning: Rollout api: paused\n", nil, exitCode(3)},
+	} {
+		var out strings.Builder
+		(&stepPrinter{out: &out}).printSummary(c.summary)
+
+		code, strict := followFlags{}.exitCodeOf(c.summary), followFlags{failOn: "warning"}.exitCodeOf(c.summary)
+		if out.String() != c.line || code != c.code || strict != c.strict {
+			t.Errorf("got %q, %v and %v with --fail-on; want %q, %v and %v", &out, code, strict, c.line, c.code, c.strict)
+		}
+	}
+}
