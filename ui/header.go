@@ -38,7 +38,7 @@ func (m *Model) drawHeader(a draw.Area) {
 		m.drawAlert(a, left, id)
 		return
 	}
-	room := drawHealth(a, append(m.openSessions(), id.Health...))
+	room := drawHealth(a, slices.Concat(m.badges(), m.openSessions(), id.Health))
 	if !id.Context.IsEmpty() {
 		left = names(left, id, room)
 	}

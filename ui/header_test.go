@@ -1,12 +1,16 @@
 package ui
 
 import (
+	"slices"
 	"testing"
+
+	tea "charm.land/bubbletea/v2"
 
 	"fathom/internal/config/remember"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/draw"
+	"fathom/ui/pane"
 )
 
 // The first line says which namespaces the number keys select, as many as there is room for.
@@ -42,4 +46,25 @@ func TestHeaderOmitsDigitsThatThePaneOverrides(t *testing.T) {
 	s.press("ctrl+l")
 	s.mustShow(t, "2 data")
 	s.mustNotShow(t, "1 default")
+}
+
+func TestHeaderShowsTheMostUrgentBadges(t *testing.T) {
+	s := newScreen(t, 80, 24, theme.Options{})
+
+	var glanced []string
+	for _, badge := range []pane.Badge{{Name: "cart", Text: "failed", Style: theme.Bad}, {Name: "orders", Text: "2/3", Style: theme.Info}} {
+		s.o.Sessions.Begin(pane.Session{
+			Status: func() pane.SessionStatus { return pane.SessionStatus{Badge: badge} },
+			Glance: func() { glanced = append(glanced, badge.Name) },
+		})
+	}
+
+	s.press("j")
+	s.mustShow(t, "cart failed  +1")
+	if !slices.Equal(glanced, []string{"cart"}) {
+		t.Errorf("seen: %v, want only what the header has shown", glanced)
+	}
+
+	s.send(tea.WindowSizeMsg{Width: 120, Height: 40})
+	s.mustShow(t, "cart failed  orders 2/3")
 }

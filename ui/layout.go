@@ -45,6 +45,9 @@ func newLayoutPane(b binding, p pane.Pane, rows []pane.Row) (pane.Pane, error) {
 
 func newCellSlot(b binding, cell pane.Cell, namespace string) (*slot, error) {
 	s := &slot{}
+	if len(cell.Commands) == 0 {
+		s.tabs = []pane.Ref{cell.Ref}
+	}
 
 	for _, command := range cell.Commands {
 		r, err := b.chosen.Resolve(command, namespace)

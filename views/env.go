@@ -124,7 +124,7 @@ type Env struct {
 	Layouts *Layouts // see Lay
 
 	monitoring monitoring
-	rollouts   map[kinds.ObjectName]context.CancelFunc // that are followed; only for the UI goroutine
+	rollouts   map[kinds.ObjectName]*Rollout // that are followed; only for the UI goroutine
 
 	Memory *remember.Memory // what the user has set up in this context; nil remembers nothing
 	Drafts drafts.Set       // texts that were typed for keys, but not written yet

@@ -2,6 +2,7 @@ package views
 
 import (
 	"context"
+	"fmt"
 	"sync/atomic"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"fathom/actions"
 	"fathom/analysis/rollout"
 	"fathom/internal/safe"
+	"fathom/theme"
 	"fathom/ui/pane"
 	"fathom/watchers/kinds"
 )
@@ -31,81 +33,169 @@ func (e *Env) FollowRollouts(targets ...actions.Target) tea.Cmd {
 	return tea.Batch(all...)
 }
 
+// RolloutOf returns the latest session of a workload, or nil. Call it on the UI goroutine.
+func (e *Env) RolloutOf(workload kinds.ObjectName) *Rollout { return e.rollouts[workload] }
+
+// ShowRollout opens the screen of a rollout.
+func ShowRollout(workload pane.Object) tea.Cmd {
+	return Open(pane.Ref{View: "progress", Namespace: workload.Namespace, Object: workload})
+}
+
 func (e *Env) followRollout(target rollout.Target) tea.Cmd {
-	ctx, end := context.WithCancel(e.Group.Context())
+	ctx, cancel := context.WithCancel(e.Group.Context())
+	r := &Rollout{env: e, target: target, cancel: cancel, news: make(chan rollout.Step)}
+	r.state.Store(&RolloutState{State: rollout.State{Progress: "started"}})
+
 	if e.rollouts == nil {
-		e.rollouts = map[kinds.ObjectName]context.CancelFunc{}
+		e.rollouts = map[kinds.ObjectName]*Rollout{}
 	}
 	if earlier := e.rollouts[target.ObjectName()]; earlier != nil {
-		earlier()
+		earlier.stop()
 	}
-	e.rollouts[target.ObjectName()] = end
-
-	s := &rolloutSession{env: e, target: target, news: make(chan rollout.Step)}
-	s.status.Store(new("started"))
+	e.rollouts[target.ObjectName()] = r
 
 	e.Sessions.Begin(pane.Session{
-		What: "Rollout of " + target.String(), Kind: "rollouts", Began: time.Now(), End: end,
-		Show:   Open(pane.Ref{View: target.Of.GVR.Resource, Namespace: target.Namespace, Filter: target.Name}),
-		Status: func() pane.SessionStatus { return pane.SessionStatus{Text: *s.status.Load(), Over: ctx.Err() != nil} },
+		What: "Rollout of " + target.String(), Kind: "rollouts", Began: time.Now(), End: r.stop, Status: r.status, Glance: r.glance,
+		Show: ShowRollout(pane.Object{GVR: target.Of.GVR, Kind: target.Of.Kind, Namespace: target.Namespace, Name: target.Name}),
 	})
 
 	e.Group.Go("following a rollout", func(context.Context) {
-		defer end()
+		defer cancel()
 
-		take := func(step rollout.Step) { s.take(ctx, step) }
+		take := func(step rollout.Step) { r.take(ctx, step) }
+		target.Observe = func(s rollout.State) { r.state.Store(&RolloutState{State: s}) }
 		take(rollout.Follow(ctx, e.Diagnosis(), target, rollout.DefaultSettle, take))
 	})
 
-	return s.awaitNews(ctx)
+	return r.awaitNews(ctx)
 }
 
-// rolloutSession brings the steps of a tracker to the screen.
-type rolloutSession struct {
+// Rollout is the session that brings a tracker to the screen. It lasts until its outcome has been seen.
+type Rollout struct {
 	env    *Env
 	target rollout.Target
+	cancel context.CancelFunc
 	news   chan rollout.Step
-	status atomic.Pointer[string]
 
-	progress string // only for the tracker's goroutine
+	state  atomic.Pointer[RolloutState]
+	isOver atomic.Bool
 }
 
-func (s *rolloutSession) take(ctx context.Context, step rollout.Step) {
+// RolloutState is immutable.
+type RolloutState struct {
+	rollout.State
+	End       *rollout.Step // nil while it goes on
+	IsStopped bool          // before its end
+}
+
+// Outcome returns how the rollout has ended, and whether that needs attention. It is "" until then.
+func (s *RolloutState) Outcome() (string, theme.Style) {
 	switch {
-	case step.Type == rollout.Progress:
-		s.progress = step.Message
-		s.status.Store(new(s.progress))
-	case step.Summary != "":
-		s.status.Store(new(s.progress + "; " + step.Summary))
-	}
-
-	if isNews := step.Type == rollout.Cause || step.Type == rollout.End; isNews && ctx.Err() == nil {
-		select {
-		case s.news <- step:
-		case <-ctx.Done():
-		}
+	case s.IsStopped:
+		return "no longer followed", theme.Dim
+	case s.End == nil && s.IsFault:
+		return "", theme.Warn
+	case s.End == nil:
+		return "", theme.Info
+	case s.End.Outcome == rollout.Failed:
+		return string(s.End.Outcome), theme.Bad
+	case s.End.Outcome != rollout.Complete:
+		return string(s.End.Outcome), theme.Warn
+	case len(s.End.Warnings) > 0:
+		return "has warnings", theme.Warn
+	default:
+		return string(s.End.Outcome), theme.Good
 	}
 }
 
-func (s *rolloutSession) awaitNews(ctx context.Context) tea.Cmd {
-	return s.env.Go(Job{What: "awaiting a rollout's news"}, func(context.Context) tea.Msg {
+// State returns the same value until there is a newer one.
+func (r *Rollout) State() *RolloutState { return r.state.Load() }
+
+// IsOver reports whether it was stopped, or its outcome seen.
+func (r *Rollout) IsOver() bool { return r.isOver.Load() }
+
+// MarkSeen ends the session if the rollout has ended.
+func (r *Rollout) MarkSeen() {
+	if r.State().End != nil {
+		r.isOver.Store(true)
+	}
+}
+
+// glance lets the header be enough for an outcome about which there is no more to say.
+func (r *Rollout) glance() {
+	const toRead = 5 * time.Second
+
+	if _, style := r.State().Outcome(); style == theme.Good && time.Since(r.State().End.Time) >= toRead {
+		r.MarkSeen()
+	}
+}
+
+func (r *Rollout) stop() {
+	r.cancel()
+	r.isOver.Store(true)
+}
+
+func (r *Rollout) status() pane.SessionStatus {
+	s := r.State()
+	status := pane.SessionStatus{Text: s.Progress, Over: r.IsOver()}
+
+	status.Badge.Name = r.target.Name
+	status.Badge.Text, status.Badge.Style = s.Outcome()
+
+	if s.End != nil {
+		status.Text = s.End.Text()
+		return status
+	}
+
+	if s.Summary != "" {
+		status.Text += "; " + s.Summary
+	}
+	if status.Badge.Text = "started"; s.Total > 0 {
+		status.Badge.Text = fmt.Sprintf("%d/%d", s.Done, s.Total)
+	}
+	if s.IsFault {
+		status.Badge.Text += " held up"
+	}
+
+	return status
+}
+
+func (r *Rollout) take(ctx context.Context, step rollout.Step) {
+	switch {
+	case step.Type == rollout.End && ctx.Err() != nil:
+		r.state.Store(&RolloutState{State: r.State().State, IsStopped: true})
+		return
+	case step.Type == rollout.End:
+		r.state.Store(&RolloutState{State: r.State().State, End: &step})
+	case step.Type != rollout.Cause:
+		return
+	}
+
+	select {
+	case r.news <- step:
+	case <-ctx.Done():
+	}
+}
+
+func (r *Rollout) awaitNews(ctx context.Context) tea.Cmd {
+	return r.env.Go(Job{What: "awaiting a rollout's news"}, func(context.Context) tea.Msg {
 		select {
-		case step := <-s.news:
-			return s.announce(ctx, step)()
+		case step := <-r.news:
+			return r.announce(ctx, step)()
 		case <-ctx.Done():
 			return nil
 		}
 	})
 }
 
-func (s *rolloutSession) announce(ctx context.Context, step rollout.Step) tea.Cmd {
-	subject := "Rollout of " + s.target.String()
+func (r *Rollout) announce(ctx context.Context, step rollout.Step) tea.Cmd {
+	subject := "Rollout of " + r.target.String()
 	if step.Type != rollout.End {
-		return tea.Batch(Toast(subject+" is held up: "+step.Summary, true), s.awaitNews(ctx))
+		return tea.Batch(Toast(subject+" is held up: "+step.Summary, true), r.awaitNews(ctx))
 	}
 
-	toast := Toast(subject+" "+step.Text(), step.Outcome != rollout.Complete)
-	return tea.Batch(toast, s.env.notify(subject+": "+string(step.Outcome)))
+	toast := Toast(subject+" "+step.Text(), step.Outcome != rollout.Complete || len(step.Warnings) > 0)
+	return tea.Batch(toast, r.env.notify(subject+": "+string(step.Outcome)))
 }
 
 // notify rings with a notification too, since tmux and many terminals drop that.

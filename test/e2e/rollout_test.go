@@ -106,3 +106,26 @@ func TestIncidentToItsEnd(t *testing.T) {
 		}
 	}
 }
+
+// The header keeps a rollout in view, its screen has the cause, and one key rolls it back.
+func TestRolloutScreen(t *testing.T) {
+	c := use(t, empty, testcluster.Beside)
+	ns := namespace(t, c)
+
+	c.Kubectl(t, "apply", "--server-side", "--field-manager", "fathom", "-f", writeRelease(t, ns, "web:1", ""))
+	c.Settle(t, ns)
+
+	term := c.Open(t, 120, 40, "deployments -n "+ns)
+	term.WaitFor("1/1")
+	term.Command("apply " + writeRelease(t, ns, "web:2", "image-pull"))
+	term.Answer("y")
+	term.WaitFor("web 0/1 held up")
+
+	term.Keys("m")
+	term.WaitFor("REVISION", "new", "old", "ImagePullBackOff", "image web:2")
+	term.Keys("r")
+	term.WaitFor("Roll back", "web:2 → 1")
+	term.Answer("y")
+	term.WaitFor("1 of 1 pod updated, 1 of them ready")
+	term.WaitGone("held up")
+}

@@ -23,6 +23,7 @@ type Row struct {
 type Cell struct {
 	Weight   float64  // its share of the width
 	Commands []string // the first opens, and a key cycles through them
+	Ref      Ref      // opens if there are no commands
 	// Narrowed limits events or a timeline to the selection. In other cells, these views do not follow it.
 	Narrowed bool
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	tea "charm.land/bubbletea/v2"
+
+	"fathom/theme"
 )
 
 // Session is something that continues whichever pane is visible, such as an operation on etcd or a restore drill.
@@ -18,6 +20,7 @@ type Session struct {
 	Status func() SessionStatus
 	Show   tea.Cmd // makes it visible
 	End    func()  // ends it as soon as that is safe; nil if it cannot be ended
+	Glance func()  // is called at each key while the header shows its badge; may be nil
 	Of     any     // what the view that shows it needs; may be nil
 
 	Context string // in which it runs
@@ -29,6 +32,13 @@ type SessionStatus struct {
 	Over      bool   // there is nothing left to see
 	Lost      string // what quitting does to the session: Closes, Stops, or nothing
 	Recording bool   // it writes the history to disk, which the header shows
+	Badge     Badge  // zero if the header does not name the session
+}
+
+// Badge is a session in the header: "orders 2/3". Its texts are untrusted.
+type Badge struct {
+	Name, Text string
+	Style      theme.Style
 }
 
 // What ends a session.

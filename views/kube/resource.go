@@ -31,6 +31,7 @@ type Resource struct {
 	kind   Kind
 	opened time.Time
 	of     *parent // whose pods these are, or nil
+	above  func(draw.Area) int
 	// downPods are the static pods of this node whose rows are corrected.
 	downPods map[string]string
 	// discovered is the discovery whose version of the resource it shows. It is nil for a kind with typed rows.
@@ -65,9 +66,10 @@ func NewResource(env *views.Env, r pane.Ref, k Kind, listed bool) (*Resource, er
 	if k.GVR == kinds.Pods() {
 		p.of = parentOf(r.Object)
 	}
+	p.above = func(a draw.Area) int { return p.of.draw(a, env.Theme) }
 	var err error
 	p.Pane, err = list.New(env, r, list.Spec{
-		Above: func(a draw.Area) int { return p.of.draw(a, env.Theme) },
+		Above: func(a draw.Area) int { return p.above(a) },
 		One:   strings.ToLower(k.Kind),
 		Told:  told, Columns: k.columns(env.AsOf), Sort: k.Sort, Desc: k.Desc,
 		Rows:         rows,

@@ -49,17 +49,6 @@ func workloadKeys(of kinds.Resource) []views.Key {
 	return append(logKeys(), views.NewKey("workloads.revisions", "R", "revisions", views.Show("revisions")).Hinted(), followKey())
 }
 
-func followKey() views.Key {
-	return views.ObjectKey("workloads.follow", "m", "follow the rollout", func(env *views.Env, o pane.Object) tea.Cmd {
-		if err := env.Lacks(views.Watch); err != nil {
-			return views.Toast(err.Error(), true)
-		}
-
-		target := views.TargetOf(o)
-		return tea.Batch(views.Toast("following "+target.String()+"; :sessions shows its progress", false), env.FollowRollouts(target))
-	})
-}
-
 // revisionRow is a revision of a workload.
 type revisionRow struct {
 	feed.NamedRow // by its number

@@ -74,7 +74,7 @@ func confirmTakeBack(ctx context.Context, env *views.Env, e *diagnosis.Entry) te
 	case change == nil:
 		return views.Toast("no change is suspected; "+TimelineKeys+" shows what changed", true)()
 	case change.Type == history.Rollout:
-		return confirmRollback(ctx, env, change)
+		return confirmRollback(ctx, env, objectOfEntry(change), change)
 	case change.Type == history.Deletion:
 		return views.Toast(diagnosis.Describe(missing)+" exists again, or is no longer in the history", true)()
 	case WhyNotRevertible(change) != "":
@@ -108,9 +108,8 @@ func findDeletion(ctx context.Context, env *views.Env, name kinds.ObjectName) *s
 }
 
 // confirmRollback goes to the revision that the list of revisions proposes, unless the suspect is no longer the current one.
-func confirmRollback(ctx context.Context, env *views.Env, change *history.Change) tea.Msg {
-	workload := objectOfEntry(change)
-
+// The suspect may be nil.
+func confirmRollback(ctx context.Context, env *views.Env, workload pane.Object, suspect *history.Change) tea.Msg {
 	rows, err := revisions(ctx, env, workload)
 	if err != nil {
 		return views.Failed(err)
@@ -122,7 +121,8 @@ func confirmRollback(ctx context.Context, env *views.Env, change *history.Change
 	}
 
 	proposed, newest := rows[i].(*revisionRow), rows[len(rows)-1].(*revisionRow)
-	if change.Template != nil && change.Template.Number != newest.Number && proposed.Number >= change.Template.Number {
+	isNumbered := suspect != nil && suspect.Template != nil
+	if isNumbered && suspect.Template.Number != newest.Number && proposed.Number >= suspect.Template.Number {
 		return pane.OpenMsg{Ref: pane.Ref{View: "revisions", Namespace: workload.Namespace, Object: workload}}
 	}
 

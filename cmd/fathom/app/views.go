@@ -52,6 +52,7 @@ func Views() []views.View {
 			timeline.View().Merging(), states.CoverageView(), kube.ContextsView(), fleet.View(), exec.ForwardsView(),
 			logs.View("logs"), logs.View("logs-previous"), exec.ShellView("shell"), exec.ShellView("attach"),
 			kube.YAMLView(), kube.DescribeView(describe.Object), preview.View(), kube.ContainersView(), kube.RevisionsView(), kube.RevisionView(),
+			kube.ProgressView(),
 			helm.View().Merging(), helm.ReleaseView(), helm.ReleaseDiffView(), helm.ValuesView(),
 			rbac.CanIView(), rbac.WhoCanView(), rbac.RulesView(), diagnose.UsedByView(), kube.ExplainView(), kube.WhereView(),
 		},

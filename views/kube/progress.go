@@ -1,0 +1,213 @@
+package kube
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	tea "charm.land/bubbletea/v2"
+
+	"fathom/internal/safe"
+	"fathom/keymap"
+	"fathom/theme"
+	"fathom/ui/chart"
+	"fathom/ui/draw"
+	"fathom/ui/pane"
+	"fathom/views"
+	"fathom/views/list"
+	"fathom/watchers/kinds"
+)
+
+// podsMode is the Mode of the cell with the pods.
+const podsMode = "pods"
+
+// ProgressView is the screen of a rollout: its pods below its state, and the log of the selected one.
+func ProgressView() views.View {
+	rollBack := views.NewKey("progress.rollback", "r", "roll back", (*progressPods).rollBack).Hinted().Writing()
+
+	return views.View{
+		Name: "progress", Object: true, Layout: true, Title: "Rollout", Needs: views.Objects | views.Watch, Open: newProgress,
+		Keys: []views.Key{rollBack}, On: []string{"pods"}, Over: []keymap.Scope{keymap.Objects, keymap.Changes, keymap.Table},
+	}
+}
+
+func followKey() views.Key {
+	return views.ObjectKey("workloads.follow", "m", "follow the rollout", func(env *views.Env, o pane.Object) tea.Cmd {
+		if err := env.Lacks(views.Watch); err != nil {
+			return views.Toast(err.Error(), true)
+		}
+
+		workload, _ := WorkloadOf(pane.Ref{Object: o})
+		if followed := env.RolloutOf(workload); followed != nil && !followed.IsOver() {
+			return views.ShowRollout(o)
+		}
+		return tea.Batch(env.FollowRollouts(views.TargetOf(o)), views.ShowRollout(o))
+	})
+}
+
+// progressLayout is only drawn where there is no screen to show its cells.
+type progressLayout struct{ pane.Pane }
+
+// Rows implements pane.Arranger.
+func (l progressLayout) Rows() []pane.Row {
+	pods := podsOfOwner(l.Ref().Object)
+	pods.View, pods.Mode = l.Ref().View, podsMode
+
+	return []pane.Row{
+		{Weight: 3, Cells: []pane.Cell{{Weight: 1, Ref: pods}}},
+		{Weight: 2, Cells: []pane.Cell{{Weight: 1, Commands: []string{views.OwnCommand("logs")}}}},
+	}
+}
+
+// progressPods is the list of a workload's pods, the newest first.
+type progressPods struct {
+	*Resource
+	workload kinds.ObjectName
+	rollout  *views.Rollout      // nil if it is not followed
+	state    *views.RolloutState // never nil
+}
+
+func newProgress(env *views.Env, r pane.Ref) (pane.Pane, error) {
+	workload, ok := WorkloadOf(r)
+	if !ok {
+		return views.Unavailable(env, r, "only workloads and Jobs have rollouts"), nil
+	}
+	if r.Mode != podsMode {
+		return progressLayout{views.Unavailable(env, r, "a layout needs the whole screen")}, nil
+	}
+
+	p := &progressPods{workload: workload, state: &views.RolloutState{IsStopped: true}}
+
+	pods := KindOf(kinds.Pods())
+	pods.Uses, pods.Sort, pods.Desc = nil, "createdAt", true
+	pods.Columns = slices.DeleteFunc(slices.Clone(pods.Columns), func(c list.Column) bool {
+		return !slices.Contains([]string{"ready", "status", "restarts", "node"}, c.Key)
+	})
+	if workload.Kind != "Job" {
+		pods.Columns = slices.Insert(pods.Columns, 0, list.Styled("REVISION", "revision", p.describeRevision).WithPriority(0).WithWidth(8))
+	}
+
+	var err error
+	if p.Resource, err = NewResource(env, r, pods, false); err != nil {
+		return nil, err
+	}
+
+	p.of, p.above = nil, p.drawState
+	return p, nil
+}
+
+func (p *progressPods) describeRevision(pod *kinds.PodRow) (string, theme.Style) {
+	switch isNew, isKnown := p.state.IsNew(pod); {
+	case !isKnown:
+		return "?", theme.Dim
+	case isNew:
+		return "new", theme.Strong
+	default:
+		return "old", theme.Dim
+	}
+}
+
+// Title implements Pane.
+func (p *progressPods) Title() pane.Title {
+	title := p.Resource.Title()
+	title.Name = safe.Lit("rollout")
+
+	return title
+}
+
+// Preview implements pane.Previewer. The log has that room.
+func (p *progressPods) Preview() (pane.Ref, string) { return pane.Ref{}, "" }
+
+// Suggests implements pane.Suggester.
+func (p *progressPods) Suggests() keymap.Intent {
+	if _, style := p.state.Outcome(); style == theme.Bad || style == theme.Warn {
+		return "progress.rollback"
+	}
+
+	return ""
+}
+
+// Idle implements pane.Idler.
+func (p *progressPods) Idle(intent keymap.Intent) bool {
+	return intent == "progress.rollback" && p.workload.Kind == "Job" || p.Resource.Idle(intent)
+}
+
+// Sync implements Pane. After a rollback, it goes on with the session of that.
+func (p *progressPods) Sync() bool {
+	changed := p.Resource.Sync()
+	if p.rollout = p.Env.RolloutOf(p.workload); p.rollout == nil {
+		return changed
+	}
+
+	before := p.state
+	p.state = p.rollout.State()
+	p.rollout.MarkSeen()
+
+	return changed || p.state != before
+}
+
+// drawState draws the bar, what has been reached, and the cause. It leaves the pods at least half of the lines.
+func (p *progressPods) drawState(area draw.Area) (lines int) {
+	const barWidth, forPods = 26, 4
+
+	s, th := p.state, p.Env.Theme
+	a := area.Sub(draw.Rect{X: 1, W: area.W() - 2, H: max(1, area.H()-forPods)})
+
+	gauge := chart.Gauge{Value: float64(s.Done), Total: float64(s.Total), Label: safe.Sprintf("%d/%d", s.Done, s.Total)}
+	chart.Bar(a, th, 0, 0, barWidth, gauge)
+
+	outcome, style := s.Outcome()
+	x := barWidth + 2
+	if outcome != "" {
+		a.Glyph(x, 0, style, th.StateGlyph(style))
+		a.Text(x+2, 0, style, safe.String(outcome))
+	} else {
+		a.Text(x, 0, theme.Default, safe.String(s.Progress).Truncate(a.W()-x))
+	}
+
+	y := 1
+	for _, line := range explainRollout(s) {
+		if y < a.H() {
+			y = list.Sentence(a, y, min(line.most, a.H()-y), line.style, line.text)
+		}
+	}
+
+	return y
+}
+
+type paragraph struct {
+	text  string
+	style theme.Style
+	most  int // lines
+}
+
+func explainRollout(s *views.RolloutState) (all []paragraph) {
+	_, style := s.Outcome()
+	if s.IsStopped {
+		return []paragraph{{"Press m on the workload to follow it again.", theme.Dim, 1}}
+	}
+
+	if s.End != nil {
+		all = append(all, paragraph{cmp.Or(s.End.Message, s.Progress), theme.Default, 2})
+	}
+	if s.Why != "" {
+		all = append(all, paragraph{s.Why, style, 4})
+	}
+	if len(s.Warnings) > 0 {
+		all = append(all, paragraph{"Warning: " + strings.Join(s.Warnings, "; "), theme.Warn, 3})
+	}
+
+	return all
+}
+
+func (p *progressPods) rollBack() tea.Cmd {
+	if p.workload.Kind == "Job" {
+		return views.Toast("a Job has no revisions", true)
+	}
+
+	env, workload := p.Env, p.Opened.Object
+	return env.Go(views.Job{What: "reading revisions", Awaited: "the revisions of " + workload.Name}, func(ctx context.Context) tea.Msg {
+		return confirmRollback(ctx, env, workload, nil)
+	})
+}
