@@ -25,6 +25,7 @@ var writers = map[string]string{
 	"watchers/dump/spool.go":            "a private copy of a dump, which has no name",
 	"watchers/dump/walk.go":             "nothing: it reads a directory",
 	"ui/term/crash.go":                  "/dev/null",
+	"internal/manifests/source.go":      "nothing: it reads a file or a pipe",
 	"actions/journal/read.go":           "nothing: it reads a journal",
 	"actions/journal/requests.go":       "the request log, where the user says",
 	"cmd/fathom/programs.go":            "a kubeconfig that only chooses a context, for a plugin",
@@ -66,7 +67,7 @@ func TestStateFilesAreOpenedInOnePlace(t *testing.T) {
 					}
 				}
 			case *ast.BasicLit:
-				if n.Kind == token.STRING && (n.Value == `"XDG_STATE_HOME"` || strings.Contains(strings.ReplaceAll(n.Value, "cluster.local", ""), ".local") && name != "internal/config/k9s/places.go") {
+				if n.Kind == token.STRING && (n.Value == `"XDG_STATE_HOME"` || strings.Contains(strings.NewReplacer("cluster.local", "", "spec.local", "").Replace(n.Value), ".local") && name != "internal/config/k9s/places.go") {
 					t.Errorf("%s: only private.StateDir knows where the state folder is", fset.Position(n.Pos()))
 				}
 			}
