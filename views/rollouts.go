@@ -36,9 +36,12 @@ func (e *Env) FollowRollouts(targets ...actions.Target) tea.Cmd {
 // RolloutOf returns the latest session of a workload, or nil. Call it on the UI goroutine.
 func (e *Env) RolloutOf(workload kinds.ObjectName) *Rollout { return e.rollouts[workload] }
 
+// WithLog is the Mode in which a rollout is a layout of its pods and a log.
+const WithLog = "with log"
+
 // ShowRollout opens the screen of a rollout.
 func ShowRollout(workload pane.Object) tea.Cmd {
-	return Open(pane.Ref{View: "progress", Namespace: workload.Namespace, Object: workload})
+	return Open(pane.Ref{View: "progress", Mode: WithLog, Namespace: workload.Namespace, Object: workload})
 }
 
 func (e *Env) followRollout(target rollout.Target) tea.Cmd {
@@ -150,7 +153,8 @@ func (r *Rollout) status() pane.SessionStatus {
 	if s.Summary != "" {
 		status.Text += "; " + s.Summary
 	}
-	if status.Badge.Text = "started"; s.Total > 0 {
+	status.Badge.Text = "started"
+	if s.Total > 0 {
 		status.Badge.Text = fmt.Sprintf("%d/%d", s.Done, s.Total)
 	}
 	if s.IsFault {

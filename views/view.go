@@ -111,7 +111,8 @@ func (v *View) Scopes(on string) []keymap.Scope {
 
 // scopesOf returns the key scopes of a pane.
 func (v *View) scopesOf(p pane.Pane) []keymap.Scope {
-	if _, ok := p.(*unavailable); ok {
+	switch p.(type) {
+	case *unavailable, pane.Arranger:
 		return nil
 	}
 	switch one, ok := p.(pane.Mixed); {

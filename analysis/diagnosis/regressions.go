@@ -109,7 +109,9 @@ func (known *review) isDue(ctx context.Context, s *search, w engine.RolledOut) b
 	known.checked = time.Now()
 	return slices.ContainsFunc(known.faults, func(f *Fault) bool {
 		found := s.cluster.Hub.Get(ctx, f.Of.GVR, f.Namespace, f.Name)
-		return found.Absent() || found.Found() && found.Object.GetResourceVersion() != f.ResourceVersion
+		hasChanged := found.Found() && found.Object.GetResourceVersion() != f.ResourceVersion
+
+		return hasChanged || found.Absent()
 	})
 }
 

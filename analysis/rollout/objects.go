@@ -116,7 +116,9 @@ func judge(ctx context.Context, service *diagnosis.Service, o object) (j judgeme
 // isOlderFault reports whether the object was not written lately, or has had its fault since before that.
 func (j judgement) isOlderFault() bool {
 	written := status.LastChange(j.live)
-	return time.Since(written) >= justReleased || !j.Since.IsZero() && j.Since.Before(written.Add(-sameRelease))
+	beganEarlier := !j.Since.IsZero() && j.Since.Before(written.Add(-sameRelease))
+
+	return beganEarlier || time.Since(written) >= justReleased
 }
 
 func (j judgement) isPaused() bool {

@@ -237,7 +237,7 @@ func (w world) ref(v views.View) pane.Ref {
 	name := testorigin.Name(w.text, 0)
 	r.Object = pane.Object{GVR: kinds.Pods(), Kind: "Pod", Namespace: "shop", Name: name, UID: "uid-pods-000000", Key: "/registry/pods/shop/" + name, Revision: 2}
 	switch v.Name {
-	case "revisions", "revision":
+	case "revisions", "revision", "progress":
 		r.Object = pane.Object{GVR: kinds.Deployments(), Kind: "Deployment", Namespace: "shop", Name: name, UID: "uid-deployments-000000", Revision: 2}
 	case "release", "release-diff", "values":
 		r.Object = pane.Object{GVR: helm.Secrets.GVR, Kind: "Secret", Namespace: "shop", Name: helm.SecretName("web", 2), Base: 1}
@@ -378,7 +378,8 @@ func (w world) prints(h *visitor, v views.View, first outcome) {
 		}
 		return ready
 	})
-	if w.rows > 0 && !w.noAPI && len(p.Rows) == 0 && p.Text == "" && ofTypedKind(v) {
+	listsAll := ofTypedKind(v) && v.Name != "progress" // no pod of a world belongs to a workload
+	if w.rows > 0 && !w.noAPI && len(p.Rows) == 0 && p.Text == "" && listsAll {
 		h.Errorf("it shows no row, and there are some:\n%s", h.frame(118, 20))
 	}
 	if len(p.Rows) != len(p.Values) {

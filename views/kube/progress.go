@@ -19,15 +19,12 @@ import (
 	"fathom/watchers/kinds"
 )
 
-// podsMode is the Mode of the cell with the pods.
-const podsMode = "pods"
-
 // ProgressView is the screen of a rollout: its pods below its state, and the log of the selected one.
 func ProgressView() views.View {
 	rollBack := views.NewKey("progress.rollback", "r", "roll back", (*progressPods).rollBack).Hinted().Writing()
 
 	return views.View{
-		Name: "progress", Object: true, Layout: true, Title: "Rollout", Needs: views.Objects | views.Watch, Open: newProgress,
+		Name: "progress", Object: true, Title: "Rollout", Needs: views.Objects | views.Watch, Open: newProgress,
 		Keys: []views.Key{rollBack}, On: []string{"pods"}, Over: []keymap.Scope{keymap.Objects, keymap.Changes, keymap.Table},
 	}
 }
@@ -51,8 +48,8 @@ type progressLayout struct{ pane.Pane }
 
 // Rows implements pane.Arranger.
 func (l progressLayout) Rows() []pane.Row {
-	pods := podsOfOwner(l.Ref().Object)
-	pods.View, pods.Mode = l.Ref().View, podsMode
+	pods := l.Ref()
+	pods.Mode = ""
 
 	return []pane.Row{
 		{Weight: 3, Cells: []pane.Cell{{Weight: 1, Ref: pods}}},
@@ -64,7 +61,6 @@ func (l progressLayout) Rows() []pane.Row {
 type progressPods struct {
 	*Resource
 	workload kinds.ObjectName
-	rollout  *views.Rollout      // nil if it is not followed
 	state    *views.RolloutState // never nil
 }
 
@@ -73,10 +69,11 @@ func newProgress(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if !ok {
 		return views.Unavailable(env, r, "only workloads and Jobs have rollouts"), nil
 	}
-	if r.Mode != podsMode {
+	if r.Mode == views.WithLog {
 		return progressLayout{views.Unavailable(env, r, "a layout needs the whole screen")}, nil
 	}
 
+	r.Where = podsOfOwner(r.Object).Where
 	p := &progressPods{workload: workload, state: &views.RolloutState{IsStopped: true}}
 
 	pods := KindOf(kinds.Pods())
@@ -130,24 +127,32 @@ func (p *progressPods) Suggests() keymap.Intent {
 
 // Idle implements pane.Idler.
 func (p *progressPods) Idle(intent keymap.Intent) bool {
-	return intent == "progress.rollback" && p.workload.Kind == "Job" || p.Resource.Idle(intent)
+	if intent == "progress.rollback" {
+		return p.workload.Kind == "Job"
+	}
+
+	return p.Resource.Idle(intent)
 }
 
 // Sync implements Pane. After a rollback, it goes on with the session of that.
 func (p *progressPods) Sync() bool {
 	changed := p.Resource.Sync()
-	if p.rollout = p.Env.RolloutOf(p.workload); p.rollout == nil {
+
+	followed := p.Env.RolloutOf(p.workload)
+	if followed == nil {
 		return changed
 	}
 
 	before := p.state
-	p.state = p.rollout.State()
-	p.rollout.MarkSeen()
+	p.state = followed.State()
+	if p.state.End != nil {
+		followed.MarkSeen()
+	}
 
 	return changed || p.state != before
 }
 
-// drawState draws the bar, what has been reached, and the cause. It leaves the pods at least half of the lines.
+// drawState draws the bar, what has been reached, and the cause. It leaves some lines to the pods.
 func (p *progressPods) drawState(area draw.Area) (lines int) {
 	const barWidth, forPods = 26, 4
 

@@ -66,6 +66,9 @@ func ReadOnlyViews(t *testing.T, c *testcluster.Cluster, keys bool) {
 	if only("revisions") {
 		x.visit(pane.Ref{View: "revisions", Namespace: "canary", Object: web}) // others have only one
 	}
+	if only("progress") {
+		x.visit(pane.Ref{View: "progress", Namespace: "canary", Object: web}) // a key leads to its layout
+	}
 	x.visitFound()
 	x.searchFiles()
 	for _, v := range app.Views() {

@@ -81,8 +81,12 @@ func (v *Verdicts) takeFurther() {
 
 // stillHas is false once the pod that explains a fault has moved on.
 func (v *Verdicts) stillHas(f *rules.Fault) bool {
+	if f.PodRow == nil {
+		return true
+	}
+
 	isSamePod := func(p *kinds.PodRow) bool { return p.ID() == f.PodRow.ID() && p.Class == f.PodRow.Class }
-	return f.PodRow == nil || v.judge.found[f.ObjectName()] == nil && slices.ContainsFunc(v.judge.PodsOf(f.ObjectName()), isSamePod)
+	return v.judge.found[f.ObjectName()] == nil && slices.ContainsFunc(v.judge.PodsOf(f.ObjectName()), isSamePod)
 }
 
 // furtherFault returns an object's whole fault if a closer look has added to it, and otherwise nil.

@@ -28,7 +28,10 @@ func (s *Subscription) RolledOut(keep func(RolledOut) bool) (all []RolledOut) {
 
 		for id, row := range judge.Owners {
 			w, ok := row.(*kinds.WorkloadRow)
-			if !ok || w.Kind == "ReplicaSet" || w.Generation < 2 || w.Desired == 0 && w.Kind != "DaemonSet" {
+			if !ok || w.Kind == "ReplicaSet" || w.Generation < 2 {
+				continue
+			}
+			if isScaledTo0 := w.Desired == 0 && w.Kind != "DaemonSet"; isScaledTo0 {
 				continue
 			}
 
