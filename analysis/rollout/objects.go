@@ -121,6 +121,11 @@ func (j judgement) isOlderFault() bool {
 	return beganEarlier || time.Since(written) >= justReleased
 }
 
+// hasLasted reports whether a fault is known to have been there for some time since the object was written.
+func (j judgement) hasLasted(d time.Duration) bool {
+	return !j.Since.IsZero() && time.Since(j.Since) >= d && time.Since(status.LastChange(j.live)) >= d
+}
+
 func (j judgement) isPaused() bool {
 	return j.Health == finding.Resting || watchers.TextAt(j.live.Object, "status", "phase") == "Paused"
 }
@@ -145,7 +150,7 @@ func followCustomWorkload(ctx context.Context, service *diagnosis.Service, o obj
 		if j.Health != last.Health || o.isBeingApplied() {
 			since = time.Now()
 		}
-		if j.Health.IsFault() && j.Why != last.Why {
+		if isNews := j.Why != last.Why || !last.Health.IsFault(); j.Health.IsFault() && isNews {
 			report(o.step(Cause, o.Masker.Text(j.Why)))
 		}
 		last = j
@@ -154,7 +159,7 @@ func followCustomWorkload(ctx context.Context, service *diagnosis.Service, o obj
 		case o.isBeingApplied():
 		case j.Health.IsFault() && j.isOlderFault():
 			return warning("not counted against the rollout: " + j.Why)
-		case j.Health.IsFault() && lasted >= definiteFor:
+		case j.Health.IsFault() && (lasted >= definiteFor || j.hasLasted(definiteFor)):
 			return end(Failed, j.Why)
 		case j.Health.IsFault(), lasted < settle:
 		case j.unjudged != "":

@@ -77,7 +77,7 @@ func newProgress(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p := &progressPods{workload: workload, state: &views.RolloutState{IsStopped: true}}
 
 	pods := KindOf(kinds.Pods())
-	pods.Uses, pods.Sort, pods.Desc = nil, "createdAt", true
+	pods.Uses, pods.Sort, pods.Desc = nil, "createdAt", false
 	pods.Columns = slices.DeleteFunc(slices.Clone(pods.Columns), func(c list.Column) bool {
 		return !slices.Contains([]string{"ready", "status", "restarts", "node"}, c.Key)
 	})
@@ -118,11 +118,11 @@ func (p *progressPods) Preview() (pane.Ref, string) { return pane.Ref{}, "" }
 
 // Suggests implements pane.Suggester.
 func (p *progressPods) Suggests() keymap.Intent {
-	if _, style := p.state.Outcome(); style == theme.Bad || style == theme.Warn {
-		return "progress.rollback"
+	if p.workload.Kind == "Job" {
+		return ""
 	}
 
-	return ""
+	return "progress.rollback"
 }
 
 // Idle implements pane.Idler.
