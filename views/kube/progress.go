@@ -49,11 +49,11 @@ type progressLayout struct{ pane.Pane }
 // Rows implements pane.Arranger.
 func (l progressLayout) Rows() []pane.Row {
 	pods := l.Ref()
-	pods.Mode = ""
+	pods.Mode, pods.Linked = "", true // the cursor stays on the newest pod until it is moved
 
 	return []pane.Row{
-		{Weight: 3, Cells: []pane.Cell{{Weight: 1, Ref: pods}}},
-		{Weight: 2, Cells: []pane.Cell{{Weight: 1, Commands: []string{views.OwnCommand("logs")}}}},
+		{Weight: 1, Cells: []pane.Cell{{Weight: 1, Ref: pods}}},
+		{Weight: 1, Cells: []pane.Cell{{Weight: 1, Commands: []string{views.OwnCommand("logs")}}}},
 	}
 }
 
