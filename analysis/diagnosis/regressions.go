@@ -2,7 +2,6 @@ package diagnosis
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"time"
 
@@ -32,6 +31,8 @@ type review struct {
 	err     error
 }
 
+func (known *review) hasFaults() bool { return known != nil && len(known.faults) > 0 }
+
 // regressions keeps the faults that only a comparison with the previous revision shows. It is not safe for concurrent use.
 type regressions struct {
 	reviews map[kinds.ObjectName]*review
@@ -43,8 +44,7 @@ func (r *regressions) update(ctx context.Context, s *search, reviewer Reviewer) 
 	hub := s.cluster.Hub
 
 	workloads := s.RolledOut(func(w engine.RolledOut) bool {
-		known, age := r.reviews[w.ObjectName()], hub.Now().Sub(w.At)
-		hasRegression := known != nil && len(known.faults) > 0
+		age, hasRegression := hub.Now().Sub(w.At), r.reviews[w.ObjectName()].hasFaults()
 		isSettled := age >= rules.Patience || w.Kind != "Deployment" // the rest of its release may follow; only a Deployment's age is exact
 
 		return isSettled && (w.IsFailing || age < newFor || hasRegression)
@@ -63,8 +63,14 @@ func (r *regressions) update(ctx context.Context, s *search, reviewer Reviewer) 
 		}
 	}
 
+	for name, next := range reviewAll(ctx, hub, reviewer, r.takeBudget(s.cluster, due)) {
+		// What has been so for long without a failure is intended. A restart or scaling has made the workload look new.
+		if before := r.reviews[name]; !next.IsFailing && !before.hasFaults() {
+			next.faults = slices.DeleteFunc(next.faults, func(f *Fault) bool { return !f.Since.IsZero() && hub.Now().Sub(f.Since) >= newFor })
+		}
+		kept[name] = next
+	}
 	r.reviews = kept
-	maps.Copy(r.reviews, reviewAll(ctx, hub, reviewer, r.takeBudget(s.cluster, due)))
 
 	for _, w := range workloads {
 		known := r.reviews[w.ObjectName()]

@@ -87,11 +87,14 @@ func (c *comparer) isSettledByPods(f Finding) bool {
 	}
 }
 
+// routineFields change with every release. The rules find a Service that selects one of these labels without a comparison.
+var routineFields = []string{"spec.template.metadata.annotations", ".imagePullPolicy", "helm.sh/chart", "app.kubernetes.io/version"}
+
 // showsOnlyInPods spares the usual rollout, of an image or by a restart, two diagnoses that cannot differ.
 func showsOnlyInPods(c Change) bool {
 	isJudged := func(e edits.Edit) bool {
-		isAnnotation := strings.HasPrefix(e.Field(), "spec.template.metadata.annotations")
-		return !isAnnotation && !strings.HasSuffix(e.Field(), ".image") && !strings.HasSuffix(e.Field(), ".imagePullPolicy")
+		isRoutine := func(part string) bool { return strings.Contains(e.Field(), part) }
+		return !strings.HasSuffix(e.Field(), ".image") && !slices.ContainsFunc(routineFields, isRoutine)
 	}
 
 	return c.Of.GVR.Group == "apps" && c.Before != nil && c.After != nil && !slices.ContainsFunc(editsOf(c), isJudged)

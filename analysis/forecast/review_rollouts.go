@@ -83,7 +83,7 @@ func (r *lastRollout) read(ctx context.Context, hub *watchers.Hub) error {
 	isPaused, _, _ := unstructured.NestedBool(found.Object.Object, "spec", "paused")
 
 	if lacksRevision := isPaused && !reflect.DeepEqual(newest.Template, revisions.PodTemplate(found.Object.Object)); !lacksRevision {
-		all, r.at = all[:len(all)-1], newest.Created
+		all, r.at = all[:len(all)-1], revisions.LastRolledOut(all, found.Object)
 	}
 	if len(all) == 0 {
 		return nil

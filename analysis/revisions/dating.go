@@ -84,3 +84,13 @@ func dateRollback(r Rollout, later []Rollout, workload *unstructured.Unstructure
 
 	return lastWrite(workload, changes.Entry.Template)
 }
+
+// LastRolledOut returns when the newest revision became the current one, or zero if that is not known.
+func LastRolledOut(revisions []Revision, workload *unstructured.Unstructured) time.Time {
+	steps := DatedRollouts(revisions, workload, nil)
+	if len(steps) == 0 || steps[len(steps)-1].Undated {
+		return time.Time{}
+	}
+
+	return steps[len(steps)-1].At
+}

@@ -18,8 +18,9 @@ func describeUnchecked(err error) string {
 func (t *tracker) review(ctx context.Context, cause *diagnosis.Fault) {
 	hasRevisions := t.Of.GVR != kinds.Jobs() && t.Of.GVR != kinds.ReplicaSets() && t.revision.object.GetGeneration() > 1
 	isLeftToRelease := cause == nil && t.release.reviewsTemplates()
+	wasOnlyScaled := !t.revision.since.IsZero() && t.began.Sub(t.revision.since) >= justReleased
 
-	if !hasRevisions || isLeftToRelease || !t.isJustReleased() {
+	if !hasRevisions || isLeftToRelease || wasOnlyScaled || !t.isJustReleased() {
 		return
 	}
 

@@ -31,6 +31,7 @@ type revision struct {
 	// These are zero until the controller has recorded the revision.
 	kept     revisions.Revision
 	previous *corev1.PodTemplateSpec // nil for the first
+	since    time.Time               // may stay zero
 
 	triedAt    string // the workload's resourceVersion
 	isReviewed bool   // while something held it up
@@ -152,7 +153,7 @@ func (r *revision) identify(ctx context.Context, reader watchers.Reader, w *kind
 	}
 
 	if r.kept = newest; len(all) > 1 {
-		r.previous = typedTemplate(all[len(all)-2])
+		r.previous, r.since = typedTemplate(all[len(all)-2]), revisions.LastRolledOut(all, r.object)
 	}
 	return nil
 }

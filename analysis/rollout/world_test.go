@@ -30,7 +30,8 @@ type state struct {
 	Old, New       []string
 	Message        string // of that container
 	Restarts       int32
-	OldPod, NewPod corev1.PodSpec // what the templates have besides
+	Age            metav1.Duration // of the revisions at the start
+	OldPod, NewPod corev1.PodSpec  // what the templates have besides
 	Log            string
 
 	Paused, TimedOut, Deleted bool
@@ -105,6 +106,7 @@ func (w *world) enter(t *testing.T, s state) {
 		set := &appsv1.ReplicaSet{ObjectMeta: w.meta(fmt.Sprint("web-", revision), revision)}
 		set.OwnerReferences, set.Spec.Template = ownedBy("Deployment", "web"), w.template(s, revision)
 		set.Annotations = map[string]string{"deployment.kubernetes.io/revision": fmt.Sprint(revision)}
+		set.CreationTimestamp.Time = w.began.Add(-s.Age.Duration)
 		sets = append(sets, set)
 
 		for i, podState := range states {

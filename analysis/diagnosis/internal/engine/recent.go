@@ -16,7 +16,7 @@ type RolledOut struct {
 	*kinds.WorkloadRow
 	// Revision changes with the template. Scaling a StatefulSet or DaemonSet changes it too.
 	Revision  string
-	At        time.Time // no earlier than the rollout, unless that is a rollback
+	At        time.Time // no earlier than the rollout
 	IsFailing bool
 }
 
@@ -41,6 +41,9 @@ func (s *Subscription) RolledOut(keep func(RolledOut) bool) (all []RolledOut) {
 					continue
 				}
 				r.Revision, r.At = sets[id].current.UID, sets[id].current.Created
+				if w.Progressed.After(r.At) { // a rollback reuses an old ReplicaSet
+					r.At = w.Progressed
+				}
 			}
 
 			if keep(r) {
