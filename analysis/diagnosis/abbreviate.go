@@ -19,7 +19,7 @@ var (
 func abbreviate(text string, isSentence bool) string {
 	steps := []func(string) string{
 		func(s string) string {
-			return finalizer.ReplaceAllString(filler.ReplaceAllString(s, ""), "${1}finalizer ")
+			return finalizer.ReplaceAllString(filler.ReplaceAllStringFunc(s, dropFiller), "${1}finalizer ")
 		},
 		func(s string) string { return closingAside.ReplaceAllString(s, "") },
 	}
@@ -34,6 +34,15 @@ func abbreviate(text string, isSentence bool) string {
 	}
 
 	return text
+}
+
+// dropFiller keeps the prefix of the recommended labels, because many pods have version or name besides.
+func dropFiller(found string) string {
+	if found == "app.kubernetes.io/" {
+		return found
+	}
+
+	return ""
 }
 
 func firstSentence(text string) string {

@@ -65,8 +65,9 @@ func tellsOfEnd(e *kinds.EventRow, f *Fault) bool {
 
 	isRecent := f.Since.Sub(e.Last) < justBefore && !e.Last.Before(f.Created)
 	isRoutine := e.Reason == "Unhealthy" || bareStatus.MatchString(e.Message) // probes fail while any pod stops
+	isDisproved := f.PodRow != nil && f.PodRow.Node != "" && e.Reason == "FailedScheduling"
 
-	return isRecent && !isRoutine && (rules.ExplainsFaults(e) || e.Reason == "Preempted")
+	return isRecent && !isRoutine && !isDisproved && (rules.ExplainsFaults(e) || e.Reason == "Preempted")
 }
 
 const randomSuffix = `-[bcdfghjklmnpqrstvwxz2456789]{5}$`

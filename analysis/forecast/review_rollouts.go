@@ -96,11 +96,10 @@ func (r *lastRollout) read(ctx context.Context, hub *watchers.Hub) error {
 }
 
 func regressionOf(f Finding, since time.Time) diagnosis.Regression {
-	whose := "the last rollout"
-	if f.Object != f.Changed {
-		whose += " of " + f.Changed.Kind + " " + f.Changed.Name
+	reason := diagnosis.Reason{Cause: f.Cause, Short: f.Why, Why: f.Why, Since: since}
+	if f.Object != f.Changed { // a workload's row names its suspect anyway
+		reason.Why += " This began with the last rollout of " + f.Changed.Kind + " " + f.Changed.Name + "."
 	}
 
-	reason := diagnosis.Reason{Cause: f.Cause, Short: f.Why, Why: f.Why + " This began with " + whose + ".", Since: since}
 	return diagnosis.Regression{Workload: f.Changed, Object: f.Object, Reason: reason, Affects: f.Affects}
 }

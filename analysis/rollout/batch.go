@@ -3,12 +3,14 @@ package rollout
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/analysis/diagnosis"
+	"fathom/analysis/helm"
 	"fathom/internal/mask"
 	"fathom/internal/run"
 )
@@ -37,25 +39,11 @@ type Summary struct {
 	Warnings []string
 }
 
-// Follow follows all workloads to their ends, and then judges the rest. It reports the steps one at a time, and a release's end last.
+// Follow follows all workloads to their ends, and then judges the rest. It reports the steps one at a time, and a release's bad end last.
 // A workload that ctx cancels has no end.
-func (b Batch) Follow(ctx context.Context, service *diagnosis.Service, settle time.Duration, report func(Step)) (summary Summary) {
-	var mu sync.Mutex
-	take := func(step Step) {
-		mu.Lock()
-		defer mu.Unlock()
-
-		if step.Type == End && ctx.Err() == context.Canceled { // a signal is no ending of the rollout
-			return
-		}
-		if step.Type == End {
-			summary.Ends = append(summary.Ends, step)
-		}
-		if step.Type == Warning && !step.isOfReading {
-			summary.Warnings = append(summary.Warnings, step.Kind+" "+step.Name+": "+step.Message)
-		}
-		report(step)
-	}
+func (b Batch) Follow(ctx context.Context, service *diagnosis.Service, settle time.Duration, report func(Step)) Summary {
+	steps := &collector{ctx: ctx, report: report}
+	take := steps.take
 
 	hub := service.Hub()
 	workloads, others := locateObjects(ctx, hub, b.Others, b.Namespace)
@@ -71,7 +59,11 @@ func (b Batch) Follow(ctx context.Context, service *diagnosis.Service, settle ti
 
 	var ofHelm Step
 	if b.Release != nil {
-		all = append(all, func() { ofHelm = b.Release.follow(ctx, service, b.Masker, take) })
+		all = append(all, func() {
+			if ofHelm = b.Release.follow(ctx, service, b.Masker, take); ofHelm.Outcome == Complete {
+				take(ofHelm)
+			}
+		})
 	}
 
 	run.Each(context.WithoutCancel(ctx), hub.Group(), len(all), all, func(follow func()) { follow() })
@@ -82,8 +74,52 @@ func (b Batch) Follow(ctx context.Context, service *diagnosis.Service, settle ti
 	if b.Release != nil {
 		b.Release.review(mask.Learning(ctx, b.Masker), hub, b.Masker, take)
 		b.Release.warnOfSuccessor(ctx, hub, take)
+	}
+	if b.Release != nil && ofHelm.Outcome != Complete {
 		take(ofHelm)
 	}
 
-	return summary
+	return steps.summary
+}
+
+// collector passes on the steps of several trackers. It is safe for concurrent use.
+type collector struct {
+	ctx    context.Context
+	report func(Step)
+
+	mu      sync.Mutex
+	summary Summary
+	said    []string // the causes and warnings, each with its object
+}
+
+func (c *collector) take(step Step) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	text := step.Kind + " " + step.Name + ": " + step.Message
+
+	switch {
+	case step.Type == End && c.ctx.Err() == context.Canceled: // a signal is no ending of the rollout
+		return
+	case step.Type == End:
+		c.summary.Ends = append(c.summary.Ends, step)
+	case step.Type == Cause:
+		c.said = append(c.said, text)
+	case step.Type != Warning, step.isOfReading:
+	case c.repeats(step, text):
+		return
+	default:
+		c.said, c.summary.Warnings = append(c.said, text), append(c.summary.Warnings, text)
+	}
+
+	c.report(step)
+}
+
+// repeats reports whether the same has been said of the same object, by whichever tracker.
+func (c *collector) repeats(step Step, text string) bool {
+	if step.Kind == helm.Releases.Kind { // its message names the object
+		text = step.Message
+	}
+
+	return slices.ContainsFunc(c.said, func(earlier string) bool { return strings.HasSuffix(earlier, text) })
 }

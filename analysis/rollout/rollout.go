@@ -98,12 +98,22 @@ func (s Step) Text() string {
 	case s.Type != End:
 		return string(s.Type) + ": " + s.Message
 	case len(s.Warnings) > 0 && s.Outcome == Complete:
-		return string(s.Outcome) + ": " + s.Message + "; warning: " + strings.Join(s.Warnings, "; ")
+		return string(s.Outcome) + ": " + s.Message + "; " + JoinWarnings(s.Warnings)
 	case s.Summary == "", s.Summary == s.Message:
 		return string(s.Outcome) + ": " + s.Message
 	default:
 		return string(s.Outcome) + ": " + s.Summary + " (" + s.Message + ")"
 	}
+}
+
+// JoinWarnings puts some on one line.
+func JoinWarnings(all []string) string {
+	var clauses []string
+	for _, warning := range all {
+		clauses = append(clauses, "warning: "+strings.TrimSuffix(warning, "."))
+	}
+
+	return strings.Join(clauses, "; ")
 }
 
 // Link is a fault on the way from the symptom to its cause.

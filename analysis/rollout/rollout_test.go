@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -74,11 +75,13 @@ func play(t *testing.T, states []txtar.File, args []string) string {
 
 	service := diagnosis.New(watchers.NewHubOf(group, w, watchers.Options{}), nil)
 	if args[0] == "release" {
-		followRelease(ctx, t, service, func(step Step) {
-			if step.Type != Progress { // the order of these is that of goroutines
-				fmt.Fprintln(&out, time.Since(w.began).Truncate(10*time.Second), step.Kind, step.Text())
-			}
-		})
+		var steps []Step
+		followRelease(ctx, t, service, func(step Step) { steps = append(steps, step) })
+
+		slices.SortStableFunc(steps, func(a, b Step) int { return strings.Compare(a.Kind, b.Kind) }) // each has a goroutine of its own
+		for _, step := range slices.DeleteFunc(steps, func(step Step) bool { return step.Type == Progress }) {
+			fmt.Fprintln(&out, step.Time.Sub(w.began).Truncate(10*time.Second), step.Kind, step.Text())
+		}
 		return out.String()
 	}
 

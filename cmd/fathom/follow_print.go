@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -47,15 +48,15 @@ func (p *stepPrinter) printSummary(summary rollout.Summary) {
 	var parts []string
 	for _, end := range summary.Ends {
 		if end.Outcome != rollout.Complete {
-			parts = append(parts, fmt.Sprintf("%s: %s %s", end.Outcome, end.Kind, end.Name))
+			parts = append(parts, fmt.Sprintf("%s: %s %s (%s)", end.Outcome, end.Kind, end.Name, cmp.Or(end.Summary, end.Message)))
 		}
 	}
 
 	if len(parts) == 0 && len(summary.Warnings) == 0 {
 		parts = append(parts, "all complete")
 	}
-	for _, warning := range summary.Warnings {
-		parts = append(parts, "warning: "+warning)
+	if len(summary.Warnings) > 0 {
+		parts = append(parts, rollout.JoinWarnings(summary.Warnings))
 	}
 
 	p.printLine("Result: " + strings.Join(parts, "; "))

@@ -85,7 +85,7 @@ func TestAliasCalledFollowStillOpens(t *testing.T) {
 
 func TestFollowEndsWithWhatHoldsOfTheWhole(t *testing.T) {
 	web := rollout.Step{Type: rollout.End, Kind: "Deployment", Name: "web", Outcome: rollout.Complete}
-	release := rollout.Step{Type: rollout.End, Kind: "Helm release", Name: "shop", Outcome: rollout.Failed}
+	release := rollout.Step{Type: rollout.End, Kind: "Helm release", Name: "shop", Outcome: rollout.Failed, Summary: "a hook"}
 
 	for _, c := range []struct {
 		summary      rollout.Summary
@@ -94,7 +94,7 @@ func TestFollowEndsWithWhatHoldsOfTheWhole(t *testing.T) {
 	}{
 		{rollout.Summary{Ends: []rollout.Step{web}}, "", nil, nil},
 		{rollout.Summary{Ends: []rollout.Step{web, web}}, "Result: all complete\n", nil, nil},
-		{rollout.Summary{Ends: []rollout.Step{release, web}}, "Result: failed: Helm release shop\n", exitCode(3), exitCode(3)},
+		{rollout.Summary{Ends: []rollout.Step{release, web}}, "Result: failed: Helm release shop (a hook)\n", exitCode(3), exitCode(3)},
 		{rollout.Summary{Ends: []rollout.Step{web}, Warnings: []string{"Rollout api: paused"}}, "Result: warning: Rollout api: paused\n", nil, exitCode(3)},
 	} {
 		var out strings.Builder

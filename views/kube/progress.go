@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/analysis/rollout"
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/theme"
@@ -200,7 +200,7 @@ func explainRollout(s *views.RolloutState) (all []paragraph) {
 		all = append(all, paragraph{s.Why, style, 4})
 	}
 	if len(s.Warnings) > 0 {
-		all = append(all, paragraph{"Warning: " + strings.Join(s.Warnings, "; "), theme.Warn, 3})
+		all = append(all, paragraph{rollout.JoinWarnings(s.Warnings), theme.Warn, 3})
 	}
 
 	return all

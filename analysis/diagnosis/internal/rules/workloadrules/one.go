@@ -25,7 +25,7 @@ func readForJob(ctx context.Context, one *rules.One) {
 		return
 	}
 
-	if len(one.Pods) == 0 && job.Finished.IsZero() {
+	if mayHaveFault := job.Finished.IsZero() || job.Status == "Failed"; len(one.Pods) == 0 && mayHaveFault {
 		one.Read(ctx, watchers.Query{GVR: kinds.Pods(), Labels: job.Selector})
 	}
 	if job.Owner.Kind == "CronJob" && job.Status == "Failed" { // a later run may have succeeded

@@ -7,6 +7,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 
 	"fathom/analysis/diagnosis/internal/rules"
 	"fathom/analysis/needs"
@@ -122,6 +123,9 @@ func checkDaemonNodes(name kinds.ObjectName, set *appsv1.DaemonSet) rules.Check 
 	why := ""
 	if set.Status.DesiredNumberScheduled == 0 {
 		why = "No node is selected and tolerated, so the DaemonSet has no pods."
+	}
+	if selector := set.Spec.Template.Spec.NodeSelector; why != "" && len(selector) > 0 {
+		why = "No tolerated node matches nodeSelector " + labels.FormatLabels(selector) + ", so the DaemonSet has no pods."
 	}
 
 	return rules.Hint(name, "nodes", rules.NoNodeFits, why)
