@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -38,6 +39,8 @@ type apiServer struct {
 	scheduler  *scheduler
 	refusals   refusals
 	discovery  *discovery
+
+	usageVersion atomic.Int32 // in usageVersions
 }
 
 // newAPIServer prepares the clients without sending anything. The configuration keeps its guard; only the dialer, the

@@ -36,16 +36,22 @@ func (of UsageOf) GVR(version string) schema.GroupVersionResource {
 	return gvr
 }
 
-// Usage implements UsageOrigin with the newest version of the metrics API that the server has.
+// Usage implements UsageOrigin with the newest version of the metrics API that the server has. The one that has answered is asked first.
 func (a *apiServer) Usage(ctx context.Context, of UsageOf) (body io.ReadCloser, err error) {
-	for _, version := range usageVersions {
-		req := a.at(of.GVR(version), of.Namespace).MaxRetries(0)
+	first := int(a.usageVersion.Load())
+
+	for i := range usageVersions {
+		at := (first + i) % len(usageVersions)
+		req := a.at(of.GVR(usageVersions[at]), of.Namespace).MaxRetries(0)
 		if of.Pod != "" {
 			req.Name(of.Pod)
 		}
 		body, err = req.Stream(ctx)
 		if of.Pod != "" && apierrors.IsNotFound(err) && !apierrors.HasStatusCause(err, metav1.CauseTypeUnexpectedServerResponse) {
 			return nil, nil // the API is there, but does not know the pod
+		}
+		if err == nil {
+			a.usageVersion.Store(int32(at))
 		}
 		if err == nil || !isUnsupported(err) {
 			break
