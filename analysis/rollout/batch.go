@@ -89,24 +89,33 @@ type collector struct {
 
 	mu      sync.Mutex
 	summary Summary
-	said    []string // the causes and warnings, each with its object
+	said    []string // the warnings, and the causes of bad endings, each with its object
 }
 
 func (c *collector) take(step Step) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	text := step.Kind + " " + step.Name + ": " + step.Message
+	text := step.Message
+	if !step.namesObject {
+		text = step.Kind + " " + step.Name + ": " + text
+	}
 
 	switch {
 	case step.Type == End && c.ctx.Err() == context.Canceled: // a signal is no ending of the rollout
 		return
 	case step.Type == End:
-		c.summary.Ends = append(c.summary.Ends, step)
-	case step.Type == Cause:
-		c.said = append(c.said, text)
+		at := len(c.summary.Ends)
+		if step.Kind == helm.Releases.Kind { // its failure explains those of its workloads
+			at = 0
+		}
+		c.summary.Ends = slices.Insert(c.summary.Ends, at, step)
+
+		for _, link := range step.Chain {
+			c.said = append(c.said, link.subject+link.Why)
+		}
 	case step.Type != Warning, step.isOfReading:
-	case c.repeats(step, text):
+	case slices.ContainsFunc(c.said, func(earlier string) bool { return overlaps(earlier, text) }):
 		return
 	default:
 		c.said, c.summary.Warnings = append(c.said, text), append(c.summary.Warnings, text)
@@ -115,11 +124,8 @@ func (c *collector) take(step Step) {
 	c.report(step)
 }
 
-// repeats reports whether the same has been said of the same object, by whichever tracker.
-func (c *collector) repeats(step Step, text string) bool {
-	if step.Kind == helm.Releases.Kind { // its message names the object
-		text = step.Message
-	}
-
-	return slices.ContainsFunc(c.said, func(earlier string) bool { return strings.HasSuffix(earlier, text) })
+// overlaps reports whether two texts have the same first sentence on the same object.
+func overlaps(earlier, text string) bool {
+	fact, _, _ := strings.Cut(text, ". ")
+	return strings.HasPrefix(earlier, fact)
 }

@@ -158,7 +158,7 @@ func followCustomWorkload(ctx context.Context, service *diagnosis.Service, o obj
 		switch lasted := time.Since(since); {
 		case o.isBeingApplied():
 		case j.Health.IsFault() && j.isOlderFault():
-			return warning("not counted against the rollout: " + j.Why)
+			return warning(j.Why + " " + notCounted)
 		case j.Health.IsFault() && (lasted >= definiteFor || j.hasLasted(definiteFor)):
 			return end(Failed, j.Why)
 		case j.Health.IsFault(), lasted < settle:

@@ -191,7 +191,7 @@ func (r *Release) explainHooks(ctx context.Context, service *diagnosis.Service, 
 	}
 
 	hook := hooks[0]
-	end.Summary = masker.Text(fmt.Sprintf("%s hook %s %s has failed", strings.Join(hook.Events, "/"), hook.Kind, hook.Name))
+	end.Summary = masker.Text(fmt.Sprintf("%s hook %s %s has not succeeded", strings.Join(hook.Events, "/"), hook.Kind, hook.Name))
 
 	objects, _ := helm.Objects(hook.Manifest)
 	gvr, runsPods := map[string]schema.GroupVersionResource{"Job": kinds.Jobs(), "Pod": kinds.Pods()}[hook.Kind]

@@ -57,7 +57,9 @@ func (r *Release) review(ctx context.Context, hub *watchers.Hub, masker *mask.Ex
 		report(r.step(Warning, masker.Text(describeUnchecked(err))))
 	}
 	for _, f := range result.Findings {
-		report(r.step(Warning, masker.Text(r.self.subjectOf(f.Object)+f.Sentences())))
+		step := r.step(Warning, masker.Text(r.self.subjectOf(f.Object)+f.Sentences()))
+		step.namesObject = true
+		report(step)
 	}
 }
 

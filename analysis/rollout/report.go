@@ -38,7 +38,7 @@ func (t *tracker) describeEnd(end ending) Step {
 
 func linkOf(e *diagnosis.Entry, masker *mask.Exporter) Link {
 	return Link{
-		Object: diagnosis.Describe(e.ObjectName()), Cause: e.Cause, Pod: e.Pod,
+		Object: diagnosis.Describe(e.ObjectName()), Cause: e.Cause, Pod: e.Pod, subject: e.Of.Kind + " " + e.Name + ": ",
 		Why: masker.Text(joinSentences(e.Reason(), e.Setting, e.Step)), Log: e.QuoteExcerpt(masker),
 	}
 }

@@ -34,7 +34,7 @@ func (t *tracker) review(ctx context.Context, cause *diagnosis.Fault) {
 	}
 	for _, r := range found {
 		if cause == nil || r.Object != cause.ObjectName() || !cause.Reason.SaysCause(r.Reason.Cause) {
-			t.warn(t.subjectOf(r.Object) + r.Reason.Short)
+			t.warnOf(r.Object, r.Reason.Short)
 		}
 	}
 }

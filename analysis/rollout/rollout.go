@@ -89,6 +89,7 @@ type Step struct {
 	// Warnings repeats those of its earlier steps that concern the rollout.
 	Warnings []string `json:"warnings,omitempty"`
 
+	namesObject bool // the message begins with another object, which it is about
 	isOfReading bool // the warning is of what fathom may not or cannot read, and not of the rollout
 }
 
@@ -123,6 +124,8 @@ type Link struct {
 	Why    string   `json:"why"`
 	Pod    string   `json:"pod,omitempty"`
 	Log    []string `json:"log,omitempty"`
+
+	subject string // as at the beginning of a warning
 }
 
 func (t Target) step(of StepType, message string) Step {

@@ -271,10 +271,15 @@ func (t *tracker) setProgress(text string) {
 	}
 }
 
-func (t *tracker) warn(text string) {
-	if t.isNews(text) {
-		t.warnings = append(t.warnings, t.masker.Text(text))
-		t.say(Warning, text, "")
+func (t *tracker) warn(text string) { t.warnOf(t.ObjectName(), text) }
+
+func (t *tracker) warnOf(object kinds.ObjectName, why string) {
+	if text := t.subjectOf(object) + why; t.isNews(text) {
+		step := t.maskedStep(Warning, text, "")
+		step.namesObject = object != t.ObjectName()
+
+		t.warnings = append(t.warnings, step.Message)
+		t.report(step)
 	}
 }
 

@@ -25,6 +25,8 @@ const (
 	justReleased = 15 * time.Minute
 )
 
+const notCounted = "It is not counted against the rollout."
+
 // traffic is what a tracker remembers of Services and routes.
 type traffic struct {
 	atFirst sets.Set[string]                      // their obstacles; nil until they have been judged
@@ -55,10 +57,12 @@ func (t *tracker) findTrafficObstacle(ctx context.Context, services []*kinds.Ser
 	for _, f := range all {
 		switch {
 		case !t.isInFront(ctx, f, own):
-		case f.Severity > finding.Info && t.isNew(ctx, f):
+		case f.Severity == finding.Info: // it may be intended, whenever it began
+			t.warnOf(f.ObjectName(), f.Why)
+		case t.isNew(ctx, f):
 			found = append(found, f)
 		default:
-			t.warn("not counted against the rollout: " + diagnosis.Describe(f.ObjectName()) + ": " + f.Short)
+			t.warnOf(f.ObjectName(), f.Why+" "+notCounted)
 		}
 	}
 	if len(found) == 0 {
