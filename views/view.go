@@ -165,10 +165,19 @@ func ActionKey(a actions.Action) Key {
 		if err := refusal(env); err != nil {
 			return Toast(err.Error(), true)
 		}
+		if own, ok := p.(preparer); ok && own.Prepares(a) {
+			return own.Prepare()
+		}
 		return act(p, a)
 	}
 
 	return key
+}
+
+// preparer is a pane that has to read the target of an action, because that is none of its rows.
+type preparer interface {
+	Prepares(actions.Action) bool
+	Prepare() tea.Cmd
 }
 
 // OpeningLogs says that the key needs logs, from the source or from this node.

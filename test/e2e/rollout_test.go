@@ -119,6 +119,9 @@ func TestRolloutScreen(t *testing.T) {
 	term.WaitFor("1/1")
 	term.Command("apply " + writeRelease(t, ns, "web:2", "image-pull"))
 	term.Answer("y")
+	term.WaitFor("was applied", "Esc closes")
+	term.Keys("Escape")
+	term.WaitGone("Esc closes")
 	term.WaitFor("web 0/1 held up")
 
 	term.Keys("m")

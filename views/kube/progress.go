@@ -7,6 +7,8 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/actions"
+	"fathom/actions/registry"
 	"fathom/analysis/rollout"
 	"fathom/internal/safe"
 	"fathom/keymap"
@@ -19,13 +21,15 @@ import (
 	"fathom/watchers/kinds"
 )
 
+const rollbackID = "workloads.rollback"
+
 // ProgressView is the screen of a rollout: its pods below its state, and the log of the selected one.
 func ProgressView() views.View {
-	rollBack := views.NewKey("progress.rollback", "r", "roll back", (*progressPods).rollBack).Hinted().Writing()
+	rollback, _ := registry.Lookup(rollbackID)
 
 	return views.View{
 		Name: "progress", Object: true, Title: "Rollout", Needs: views.Objects | views.Watch, Open: newProgress,
-		Keys: []views.Key{rollBack}, On: []string{"pods"}, Over: []keymap.Scope{keymap.Objects, keymap.Changes, keymap.Table},
+		Keys: []views.Key{views.ActionKey(rollback).Hinted()}, On: []string{"pods"}, Over: []keymap.Scope{keymap.Objects, keymap.Changes, keymap.Table},
 	}
 }
 
@@ -122,12 +126,12 @@ func (p *progressPods) Suggests() keymap.Intent {
 		return ""
 	}
 
-	return "progress.rollback"
+	return rollbackID
 }
 
 // Idle implements pane.Idler.
 func (p *progressPods) Idle(intent keymap.Intent) bool {
-	if intent == "progress.rollback" {
+	if intent == rollbackID {
 		return p.workload.Kind == "Job"
 	}
 
@@ -206,7 +210,11 @@ func explainRollout(s *views.RolloutState) (all []paragraph) {
 	return all
 }
 
-func (p *progressPods) rollBack() tea.Cmd {
+// Prepares is true of the one action that applies to the workload, and not to a pod.
+func (p *progressPods) Prepares(a actions.Action) bool { return a.ID == rollbackID }
+
+// Prepare opens the confirmation of a rollback.
+func (p *progressPods) Prepare() tea.Cmd {
 	if p.workload.Kind == "Job" {
 		return views.Toast("a Job has no revisions", true)
 	}
