@@ -8,7 +8,9 @@ import (
 	"fathom/analysis/diagnosis/internal/engine"
 	"fathom/analysis/diagnosis/internal/rules"
 	"fathom/internal/coverage"
+	"fathom/internal/figure"
 	"fathom/internal/finding"
+	"fathom/internal/stall"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
@@ -39,7 +41,7 @@ type regressions struct {
 	began   []time.Time // the reviews of the last minute
 }
 
-// update reviews what is due, and returns all faults. The gap is zero unless a review has failed.
+// update reviews what is due, and returns all faults. The gap has a level if a review has failed, or still waits for its turn.
 func (r *regressions) update(ctx context.Context, s *search, reviewer Reviewer) (all []*Fault, gap coverage.Gap) {
 	hub := s.cluster.Hub
 
@@ -72,17 +74,30 @@ func (r *regressions) update(ctx context.Context, s *search, reviewer Reviewer) 
 	}
 	r.reviews = kept
 
+	return r.collect(workloads)
+}
+
+func (r *regressions) collect(workloads []engine.RolledOut) (all []*Fault, gap coverage.Gap) {
+	const resource = "previous revisions"
+	waiting := 0
+
 	for _, w := range workloads {
 		known := r.reviews[w.ObjectName()]
 		if known == nil {
+			waiting++
 			continue
 		}
 
-		if all = append(all, known.faults...); known.err != nil {
-			gap = watchers.GapOf("previous revisions", known.err)
-			gap.Optional = true
+		all = append(all, known.faults...)
+		if known.err != nil {
+			gap = watchers.GapOf(resource, known.err)
 		}
 	}
+
+	if waiting > 0 {
+		gap = coverage.Gap{Resource: resource, Level: coverage.Failed, Why: figure.Plural(waiting, "workload") + " not compared yet"}
+	}
+	gap.Optional = true
 
 	return all, gap
 }
@@ -130,6 +145,8 @@ func reviewAll(ctx context.Context, hub *watchers.Hub, reviewer Reviewer, due []
 	for _, w := range due {
 		names = append(names, w.ObjectName())
 	}
+
+	defer stall.Hold(ctx)() // the reviewer has a limit of its own
 
 	found, err := reviewer(coverage.Untracked(ctx), hub, names)
 
