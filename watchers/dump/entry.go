@@ -199,9 +199,9 @@ var pastTimes = map[string]bool{
 	"startedAt": true, "finishedAt": true, "lastHeartbeatTime": true, "lastTransitionTime": true, "lastUpdateTime": true,
 }
 
-// newestTimestamp searches compact JSON for these fields at any depth, which is much faster than parsing it.
+// newestTimestamp searches JSON for these fields at any depth, which is much faster than parsing it.
 func newestTimestamp(text string) (newest int64) {
-	const beforeYear = `":"20`
+	const beforeYear = `"20`
 	now := time.Now()
 
 	for {
@@ -210,8 +210,9 @@ func newestTimestamp(text string) (newest int64) {
 			return newest
 		}
 
-		field := text[strings.LastIndexByte(text[:at], '"')+1 : at]
-		text = text[at+len(`":"`):]
+		before := strings.TrimSuffix(strings.TrimRight(text[:at], ": \t\r\n"), `"`)
+		field := before[strings.LastIndexByte(before, '"')+1:]
+		text = text[at+len(`"`):]
 		value, _, _ := strings.Cut(text, `"`)
 
 		if !pastTimes[field] {
