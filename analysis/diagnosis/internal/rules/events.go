@@ -46,6 +46,9 @@ func LatestFirst(a, b *kinds.EventRow) int {
 func (j *Index) NoteEvents(id kinds.ObjectName, clock *Clock) {
 	for _, e := range j.events[id] {
 		clock.RerunAt(e.Last.Add(RepeatedWithin))
+		if AnnouncesNode(e) { // it is overdue
+			clock.RerunAt(e.First.Add(RepeatedWithin))
+		}
 	}
 }
 
@@ -57,6 +60,17 @@ func ExplainsFaults(e *kinds.EventRow) bool {
 // AnnouncesNode is true if Cluster Autoscaler or Karpenter is adding a node for a pod.
 func AnnouncesNode(e *kinds.EventRow) bool {
 	return e.About.Kind == PodResource.Kind && (e.Reason == "TriggeredScaleUp" || e.Reason == "Nominated")
+}
+
+// KarpenterRefusal begins the message that tells Karpenter's FailedScheduling from the scheduler's.
+const KarpenterRefusal = "Failed to schedule pod, "
+
+// RefusesNode is true if one of them adds none, or has failed to.
+func RefusesNode(e *kinds.EventRow) bool {
+	isOfKarpenter := e.Reason == "FailedScheduling" && strings.HasPrefix(e.Message, KarpenterRefusal)
+	isRefusal := isOfKarpenter || e.Reason == "NotTriggerScaleUp" || e.Reason == "FailedScaleUp"
+
+	return isRefusal && e.About.Kind == PodResource.Kind
 }
 
 // EventsAbout returns the latest first.
@@ -102,4 +116,18 @@ func CurrentWarning(events []*kinds.EventRow, now time.Time) *kinds.EventRow {
 	}
 
 	return nil
+}
+
+// FurtherWarning quotes the current warning that says more than a reason, or returns "". events have the latest first.
+func FurtherWarning(events []*kinds.EventRow, why Reason, now time.Time) string {
+	for _, e := range events {
+		isOfThisFault := !e.Last.Before(why.Since)
+		isSaid := strings.Contains(why.Why, strings.TrimRight(e.Message, ". "))
+
+		if IsCurrentWarning(e, now) && isOfThisFault && !isSaid {
+			return "Event " + e.Reason + ": " + WithPeriod(e.Message)
+		}
+	}
+
+	return ""
 }

@@ -73,7 +73,7 @@ func (j *Index) Insert(row feed.Row) {
 }
 
 func (j *Index) insertEvent(e *kinds.EventRow) {
-	if !ExplainsFaults(e) && !AnnouncesNode(e) {
+	if !ExplainsFaults(e) && !AnnouncesNode(e) && !RefusesNode(e) {
 		return
 	}
 

@@ -21,12 +21,10 @@ func Obstacle(j *rules.Index, p *kinds.PodRow, progressDeadline time.Duration, n
 	}
 
 	why := PodReason(j, p, now)
-	getsNode := func(e *kinds.EventRow) bool { return rules.AnnouncesNode(e) && now.Sub(e.Last) < rules.RepeatedWithin }
 	isOverdue := !p.Probing && !now.Before(rules.StartDeadline(p, progressDeadline)) && now.Sub(why.Since) >= rules.StartPatience
 
 	switch {
-	case p.Class == kinds.PodPending && slices.ContainsFunc(eventsOf(j, p), getsNode):
-		why.Outlook, why.Why = rules.Waiting, why.Why+" An autoscaler is adding a node."
+	case p.Class == kinds.PodPending && why.Outlook == rules.Waiting: // for a new node, which has a deadline of its own
 	case p.Class == kinds.PodPending && p.Unscheduled == "" && now.Sub(p.Created) < rules.Patience:
 		why.Outlook = rules.Waiting
 	case p.Probing && p.Class == kinds.PodNotReady && p.Restarts == 0, p.Stepping && why.Cause == "ended" && !isOverdue:
