@@ -142,6 +142,7 @@ func (m *member) describe() {
 	if !m.Names(found.Culprit) {
 		m.Setting = found.masked(cmp.Or(found.Why, found.former))
 	}
+	m.Setting = cmp.Or(m.Setting, m.Warning)
 	if found.IsLogged && !found.repeatsStatus {
 		m.Log = sentences(found.quote(found.Wrapper), found.quote(found.Error.Line))
 	}

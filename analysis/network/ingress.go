@@ -65,9 +65,9 @@ func (c *cluster) ingressEntry(in *networkingv1.Ingress, all []*kinds.Kept[netwo
 		e.says = "The Ingress has no address: GKE ignores spec.ingressClassName " + e.name + "."
 		e.fix = "Set the annotation kubernetes.io/ingress.class: " + e.name + "."
 	case e.cloud:
-		e.state, e.says, e.fix = Suspect, "The Ingress has no load balancer address in status.loadBalancer.", "Check the Ingress's events."
+		e.state, e.says = Suspect, "The Ingress has no load balancer address in status.loadBalancer."
 		if controller == "ingress.k8s.aws/alb" && in.Annotations[alb+"target-type"] != "ip" {
-			e.fix += " A ClusterIP Service requires the annotation " + alb + "target-type: ip."
+			e.fix = "A ClusterIP Service requires the annotation " + alb + "target-type: ip."
 		}
 	case controller != "": // on one's own machines, a controller often has none to give
 		e.state, e.says = when(e.controller == "", Unknown), "Controller "+controller+" has not assigned an address."

@@ -2,6 +2,7 @@ package network
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"fathom/analysis/certs"
@@ -71,7 +72,7 @@ func (c *cluster) judge(r, hiddenBy *Route) {
 	case e.state == Blocks && e.protocol != "":
 		r.fail(finding.Critical, Problem{Cause: "not served", Why: e.says, Origin: e.of})
 	case e.state == Blocks, e.state == Suspect && (e.cloud || e.noController):
-		r.fail(finding.Critical, Problem{Cause: "not served", Why: e.says + " " + e.fix, Grace: when(e.cloud, provisioning)})
+		r.fail(finding.Critical, Problem{Cause: "not served", Why: strings.TrimSpace(e.says + " " + e.fix), Grace: when(e.cloud, provisioning)})
 	case e.state == Suspect, e.state == Unknown && r.Object.Kind == "Ingress" && len(e.addresses) == 0 && c.Unread(classes):
 		r.mayFail(e.says)
 	case hiddenBy != nil && e.controller == emissary && c.Unread(hosts):

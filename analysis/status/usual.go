@@ -80,8 +80,20 @@ func (r *report) fault(c condition, level finding.Severity, what string) Reading
 	if r.works || c.severity == "Warning" {
 		level = min(level, finding.Warning)
 	}
-	c.message = cmp.Or(c.message, messageIn(r.status))
+	c.message = cmp.Or(r.messageBehind(c), c.message, messageIn(r.status))
 	return c.says(level, strings.ToLower(r.o.GetKind()), what)
+}
+
+// messageBehind returns the message of the first condition that another one only points to, as in "SubnetsReady=False".
+func (r *report) messageBehind(summary condition) string {
+	for _, c := range r.conditions {
+		isNamed := slices.Contains(strings.Split(summary.message, ", "), c.kind+"="+c.status) || summary.message == c.kind
+		if isNamed && c.kind != summary.kind && c.message != "" {
+			return c.message + " (" + c.kind + ")"
+		}
+	}
+
+	return ""
 }
 
 func (r *report) stateFault(s state, level finding.Severity) Reading {

@@ -48,7 +48,8 @@ func (j *judge) Verdicts(now time.Time, scanned map[string]scan.Result[rules.Sca
 		}
 
 		for _, s := range r.Found.Suspects {
-			why := s.ReasonAt(j.EventsAbout(s.Of.NameOf(s), s), j.EventCoverage(s.Namespace), now)
+			events := j.EventsAbout(s.Of.NameOf(s), s)
+			why := s.ReasonAt(events, j.EventCoverage(s.Namespace), now)
 			if why == nil {
 				if s.Meanwhile.Health != finding.Unknown || !v.byID[s.ID()].Health.IsFault() {
 					v.byID[s.ID()] = s.Early()
@@ -57,6 +58,10 @@ func (j *judge) Verdicts(now time.Time, scanned map[string]scan.Result[rules.Sca
 			}
 			p := &part{Fault: why.Fault(s.Meta, s.Of, s.Severity), waiter: s.Waiter, told: s.Waiter != ""} // that pod has the row
 			p.Row, p.ReadAt, p.Affects = s.Row, s.ReadAt, s.Affects
+			if hasForeignController := s.Of == rules.IngressResource || !scan.IsBuiltIn(s.Of.GVR.Group); hasForeignController {
+				p.Warning = rules.FurtherWarning(events, *why, now)
+				j.NoteEvents(s.Of.NameOf(s), &v.Clock)
+			}
 			p.finalizers, p.StandsFor = s.Finalizers, s.StandsFor
 			if s.Of.GVR == kinds.CronJobs() {
 				p.Fault = v.withLatestJob(p.Fault)

@@ -23,6 +23,8 @@ type Fault struct {
 	Affects []kinds.ObjectName
 	// Protected means that its deletion waits for something else, so that its finalizers should stay.
 	Protected bool
+	// Warning quotes an event that says more. It is no part of the verdict, since a list of custom resources reads no events.
+	Warning string
 	// Short is the fact in a few words: "no StorageClass fast".
 	Short string
 	// Culprit is the other object that has to be changed or repaired, if the fault names one.
@@ -40,7 +42,7 @@ type Fault struct {
 
 // Same reports whether two faults of an object say the same.
 func (f *Fault) Same(g *Fault) bool {
-	return f.Row == g.Row && f.Verdict.Equal(g.Verdict) && f.Pod == g.Pod && f.Involves == g.Involves && f.ReadAt.Equal(g.ReadAt)
+	return f.Row == g.Row && f.Verdict.Equal(g.Verdict) && f.Pod == g.Pod && f.Warning == g.Warning && f.Involves == g.Involves && f.ReadAt.Equal(g.ReadAt)
 }
 
 // ObjectName returns the name of the object that has the fault.
