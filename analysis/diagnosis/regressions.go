@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -30,7 +31,7 @@ type review struct {
 	at      time.Time // of the wall clock
 	checked time.Time // when the objects of its faults were last found unchanged
 	faults  []*Fault
-	err     error
+	gap     coverage.Gap
 }
 
 func (known *review) hasFaults() bool { return known != nil && len(known.faults) > 0 }
@@ -78,7 +79,6 @@ func (r *regressions) update(ctx context.Context, s *search, reviewer Reviewer) 
 }
 
 func (r *regressions) collect(workloads []engine.RolledOut) (all []*Fault, gap coverage.Gap) {
-	const resource = "previous revisions"
 	waiting := 0
 
 	for _, w := range workloads {
@@ -89,13 +89,11 @@ func (r *regressions) collect(workloads []engine.RolledOut) (all []*Fault, gap c
 		}
 
 		all = append(all, known.faults...)
-		if known.err != nil {
-			gap = watchers.GapOf(resource, known.err)
-		}
+		gap = cmp.Or(gap, known.gap)
 	}
 
 	if waiting > 0 {
-		gap = coverage.Gap{Resource: resource, Level: coverage.Failed, Why: figure.Plural(waiting, "workload") + " not compared yet"}
+		gap = coverage.Gap{Resource: "previous revisions", Level: coverage.Failed, Why: figure.Plural(waiting, "workload") + " not compared yet"}
 	}
 	gap.Optional = true
 
@@ -124,7 +122,7 @@ func (known *review) isDue(ctx context.Context, s *search, w engine.RolledOut) b
 	case known.AtStrength() != w.AtStrength():
 		return true
 	case time.Since(known.at) >= reviewAgain:
-		return len(known.faults) > 0 || coverage.LevelOf(known.err) == coverage.Failed
+		return len(known.faults) > 0 || known.gap.Level == coverage.Failed
 	}
 
 	known.checked = time.Now()
@@ -148,11 +146,11 @@ func reviewAll(ctx context.Context, hub *watchers.Hub, reviewer Reviewer, due []
 
 	defer stall.Hold(ctx)() // the reviewer has a limit of its own
 
-	found, err := reviewer(coverage.Untracked(ctx), hub, names)
+	found, gap := reviewer(coverage.Untracked(ctx), hub, names)
 
 	all := map[kinds.ObjectName]*review{}
 	for _, w := range due {
-		all[w.ObjectName()] = &review{RolledOut: w, at: time.Now(), checked: time.Now(), err: err}
+		all[w.ObjectName()] = &review{RolledOut: w, at: time.Now(), checked: time.Now(), gap: gap}
 	}
 
 	for _, regression := range found {

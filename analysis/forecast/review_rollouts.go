@@ -5,6 +5,7 @@ import (
 	"errors"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -22,25 +23,25 @@ type lastRollout struct {
 	workload kinds.ObjectName
 	change   Change // zero if there was none
 	at       time.Time
-	err      error
+	gap      coverage.Gap
 }
 
 // ReviewRollouts is a [diagnosis.Reviewer].
-func ReviewRollouts(ctx context.Context, hub *watchers.Hub, workloads []kinds.ObjectName) (all []diagnosis.Regression, err error) {
+func ReviewRollouts(ctx context.Context, hub *watchers.Hub, workloads []kinds.ObjectName) (all []diagnosis.Regression, gap coverage.Gap) {
 	var rollouts []*lastRollout
 	for _, name := range workloads {
 		rollouts = append(rollouts, &lastRollout{workload: name})
 	}
 
-	run.Each(ctx, hub.Group(), hub.ListsAtOnce(), rollouts, func(r *lastRollout) { r.err = r.read(ctx, hub) })
+	run.Each(ctx, hub.Group(), hub.ListsAtOnce(), rollouts, func(r *lastRollout) { r.gap = r.read(ctx, hub) })
 
 	var made []Change
 	for _, r := range rollouts {
 		if r.change.After != nil {
 			made = append(made, r.change)
 		}
-		if coverage.LevelOf(r.err) != coverage.NotCollected && r.err != nil {
-			err = r.err
+		if r.gap.Level == coverage.Forbidden || r.gap.Level == coverage.Failed {
+			gap = r.gap
 		}
 	}
 
@@ -52,31 +53,34 @@ func ReviewRollouts(ctx context.Context, hub *watchers.Hub, workloads []kinds.Ob
 	}
 
 	if failed != nil {
-		return all, failed
+		return all, coverage.Gap{Resource: "previous revisions", Level: coverage.Failed, Why: failed.Error()}
 	}
-	return all, err
+	return all, gap
 }
 
-func (r *lastRollout) read(ctx context.Context, hub *watchers.Hub) error {
+func (r *lastRollout) read(ctx context.Context, hub *watchers.Hub) (gap coverage.Gap) {
 	ctx, cancel := context.WithTimeout(ctx, watchers.RequestTimeout)
 	defer cancel()
 
 	of, ok := watchers.ResourceNamed(ctx, hub, r.workload)
 	if !ok {
-		return errors.New("discovery does not list " + r.workload.Kind)
+		return coverage.Gap{Resource: "API resources", Level: coverage.Failed, Why: "discovery does not list " + r.workload.Kind}
 	}
 
 	found := hub.Get(ctx, of.GVR, r.workload.Namespace, r.workload.Name)
 	if found.Absent() {
-		return nil
+		return gap
 	}
 	if !found.Found() {
-		return found.Err
+		return watchers.GapOf(of.GVR.GroupResource().String(), found.Err)
 	}
 
 	all, err := revisions.Read(ctx, hub, found.Object)
+	if err != nil {
+		return watchers.GapOf(strings.ToLower(revisions.KeptIn(found.Object))+"s.apps", errors.Unwrap(err))
+	}
 	if len(all) == 0 {
-		return err
+		return gap
 	}
 
 	newest := all[len(all)-1]
@@ -86,13 +90,14 @@ func (r *lastRollout) read(ctx context.Context, hub *watchers.Hub) error {
 		all, r.at = all[:len(all)-1], revisions.LastRolledOut(all, found.Object)
 	}
 	if len(all) == 0 {
-		return nil
+		return gap
 	}
 
 	before := found.Object.DeepCopy()
 	r.change = Change{Of: of, Before: before, After: found.Object}
+	_ = unstructured.SetNestedMap(before.Object, all[len(all)-1].Template, "spec", "template") // where the live one is
 
-	return unstructured.SetNestedMap(before.Object, all[len(all)-1].Template, "spec", "template")
+	return gap
 }
 
 func regressionOf(f Finding, since time.Time) diagnosis.Regression {

@@ -54,7 +54,7 @@ func (r *Release) review(ctx context.Context, hub *watchers.Hub, masker *mask.Ex
 	}
 
 	if err != nil {
-		report(r.step(Warning, masker.Text(describeUnchecked(err))))
+		report(r.step(Warning, masker.Text(unchecked+err.Error())))
 	}
 	for _, f := range result.Findings {
 		step := r.step(Warning, masker.Text(r.self.subjectOf(f.Object)+f.Sentences()))

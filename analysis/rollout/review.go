@@ -5,13 +5,11 @@ import (
 
 	"fathom/analysis/diagnosis"
 	"fathom/analysis/forecast"
-	"fathom/watchers"
+	"fathom/internal/coverage"
 	"fathom/watchers/kinds"
 )
 
-func describeUnchecked(err error) string {
-	return "the change was not fully checked: " + watchers.Explain(err)
-}
+const unchecked = "the change was not fully checked: "
 
 // review warns of what the forecast would have said of the template. Each finding may be intended, so none fails the rollout.
 // cause is what holds the rollout up, and has been said; it may be nil.
@@ -24,13 +22,13 @@ func (t *tracker) review(ctx context.Context, cause *diagnosis.Fault) {
 		return
 	}
 
-	found, err := forecast.ReviewRollouts(ctx, t.hub, []kinds.ObjectName{t.ObjectName()})
+	found, gap := forecast.ReviewRollouts(ctx, t.hub, []kinds.ObjectName{t.ObjectName()})
 	if ctx.Err() != nil {
 		return
 	}
 
-	if err != nil && !isRefusal(err) { // which the tracker has reported
-		t.warn(describeUnchecked(err))
+	if gap.Level == coverage.Failed { // the tracker has reported a refusal
+		t.warn(unchecked + gap.String())
 	}
 	for _, r := range found {
 		if cause == nil || r.Object != cause.ObjectName() || !cause.Reason.SaysCause(r.Reason.Cause) {

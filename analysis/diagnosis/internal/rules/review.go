@@ -3,13 +3,14 @@ package rules
 import (
 	"context"
 
+	"fathom/internal/coverage"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
 
-// Reviewer compares workloads with their previous revisions, and returns the faults that only the present ones have. The error
+// Reviewer compares workloads with their previous revisions, and returns the faults that only the present ones have. The gap
 // says why there may be more. It is the forecast, which depends on the diagnosis.
-type Reviewer func(ctx context.Context, hub *watchers.Hub, workloads []kinds.ObjectName) ([]Regression, error)
+type Reviewer func(ctx context.Context, hub *watchers.Hub, workloads []kinds.ObjectName) ([]Regression, coverage.Gap)
 
 // Regression is a fault that a rollout has brought about.
 type Regression struct {

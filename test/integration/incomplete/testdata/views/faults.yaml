@@ -2,6 +2,7 @@ command: faults -A
 identity: [kind, namespace, name]
 claims: [cause, verdict]
 needs: [pods]
+warns: [controllerrevisions.apps]
 weaker:
   daemonsets.apps:
     - Pod/kube-system/kube-proxy-56929 node lost down
