@@ -27,6 +27,7 @@ type Column struct {
 	flex            bool // takes the remaining width
 	Align           draw.Align
 	names, ends     bool // as in [table.Column]
+	counts          bool // as in [table.Column]
 	kinds           bool // its names are KIND/NAME
 	Priority        int  // columns with a higher number are dropped first in a narrow pane; 0 is never dropped
 	// Brief is as in [table.Column].
@@ -78,7 +79,7 @@ func SetColumns(t *table.Table, cols []Column) {
 	tc := make([]table.Column, len(cols))
 	for i, c := range cols {
 		tc[i] = table.Column{Title: c.heading(), Width: c.Width, Min: c.Min, Brief: c.Brief, Max: c.Max, Flex: c.flex, Align: c.Align, Names: c.names, Kinds: c.kinds, Judged: c.judged, Priority: c.Priority,
-			Ends: c.ends}
+			Ends: c.ends, Counts: c.counts}
 	}
 	t.SetColumns(tc)
 }
@@ -313,6 +314,9 @@ func (c Column) KindsAndNames() Column { c.kinds = true; return c.Names() }
 
 // Ends marks a column of zones, nodes or images: what is cut keeps the part that differs.
 func (c Column) Ends() Column { c.ends = true; return c }
+
+// Counts marks a column whose texts may end with a count, which stays if a cell is cut.
+func (c Column) Counts() Column { c.counts = true; return c }
 
 // Rules marks the column that says how a row is doing. If that is finished, the whole row is dim. Other colours stay in their cell,
 // where they mark the cause.

@@ -110,7 +110,7 @@ func summaryColumn(env *views.Env) list.Column {
 	column.Printed = list.Of(func(e *diagnosis.Entry) string { return e.Summary })
 	column.SortKey = kube.CauseColumn().SortKey
 
-	return column.Flex().WithWidth(diagnosis.SummaryWidth).WithMin(26).WithPriority(0).Judged().OnScreen()
+	return column.Flex().WithWidth(diagnosis.SummaryWidth).WithMin(26).WithPriority(0).Judged().Counts().OnScreen()
 }
 
 // involvedColumn is only searched.
