@@ -20,6 +20,9 @@ var shortNames = map[string]string{
 	"poddisruptionbudgets": "pdb", "priorityclasses": "pc", "storageclasses": "sc",
 }
 
+// BuiltInResource looks up a name of a built-in resource without asking a cluster.
+func BuiltInResource(name string) (cluster.Resource, bool) { return builtIn().Lookup(name) }
+
 // builtIn returns the resources that every cluster has, in all of their versions.
 var builtIn = sync.OnceValue(func() *cluster.Resources {
 	all := []cluster.Resource{

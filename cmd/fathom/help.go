@@ -80,7 +80,7 @@ func addHelp(root *cobra.Command) {
 			return
 		}
 		if topic == root && len(args) > 0 {
-			cmd.PrintErrf("fathom: no help for %q; for a resource's keys, open it and press ?\n", strings.Join(args, " "))
+			cmd.PrintErrf("fathom: no help for %q; for a custom resource's keys, open it and press ?\n", strings.Join(args, " "))
 			return
 		}
 		runHelp(cmd, args)

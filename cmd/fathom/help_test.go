@@ -118,9 +118,26 @@ func TestViewsHaveTheirOwnHelp(t *testing.T) {
 		"undo --help":       {"journal: ", "fathom -c 'journal"},
 		"help keys":         {"List the key bindings"},
 		"print pods --help": {"fathom print VIEW", "csv"},
+		"help hpa":          {"horizontalpodautoscalers: ", "autoscalers.scale"},
+		"quota --help":      {"resourcequotas: ", "fathom resourcequotas [flags]"},
 		"widgets --help":    {"fathom [VIEW]"},
 	} {
 		t.Run(line, func(t *testing.T) { testviews.MustSay(t, helpOutput(t, line), want...) })
+	}
+}
+
+func TestHelpForAnUnknownWord(t *testing.T) {
+	var stdout, stderr strings.Builder
+	root := newRoot()
+	root.SetOut(&stdout)
+	root.SetErr(&stderr)
+	root.SetArgs([]string{"help", "widgets", "--config="})
+
+	if err := root.Execute(); err != nil { // it has always exited 0
+		t.Fatal(err)
+	}
+	if stdout.Len() > 0 || !strings.HasPrefix(stderr.String(), `fathom: no help for "widgets"`) || strings.Count(stderr.String(), "\n") != 1 {
+		t.Errorf("stdout %q, stderr %q; want one line on stderr", &stdout, &stderr)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"fathom/actions"
 	"fathom/cmd/fathom/app"
 	"fathom/keymap"
 	"fathom/views"
@@ -32,6 +33,10 @@ func findView(args []string) (views.View, bool) {
 		if v.Name == name || v.Command() == name || slices.Contains(v.Aliases, name) {
 			return v, true
 		}
+	}
+
+	if resource, ok := actions.BuiltInResource(name); ok && !ofEtcd {
+		return views.View{Name: resource.Name, Help: "a list of " + resource.Kind + " objects", Aliases: resource.ShortNames, On: []string{resource.FullName()}}, true
 	}
 	return views.View{}, false
 }
@@ -68,6 +73,9 @@ func writeViewHelp(cmd *cobra.Command, v views.View) {
 	scopes := []keymap.Scope{keymap.Scope(v.Name)}
 	if len(v.On) == 1 {
 		scopes = append(scopes, keymap.On(v.On[0]))
+		if plural, _, hasGroup := strings.Cut(v.On[0], "."); hasGroup && plural == v.Name {
+			scopes = append(scopes, keymap.On(plural))
+		}
 	}
 	if keys, err := app.Keys(); err == nil {
 		isShared := func(b keymap.Binding) bool { return !slices.Contains(scopes, b.Scope) }
