@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	storagev1 "k8s.io/api/storage/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
 
 	"fathom/analysis/diagnosis/internal/rules"
 	"fathom/watchers"
@@ -32,7 +33,8 @@ func (t *tracer) csiDriver(ctx context.Context, f *rules.Fault) Lead {
 	}
 
 	driver := claim.Object.GetAnnotations()[rules.ProvisionerAnnotation]
-	isCSI := strings.Contains(driver, "csi") && !strings.Contains(driver, "/") // no CSIDriver can have that in its name
+	isDriverName := len(validation.IsDNS1123Subdomain(strings.ToLower(driver))) == 0 // as the API server validates a CSIDriver's
+	isCSI := isDriverName && strings.Contains(driver, "csi")
 	if !isCSI || !t.hub.Get(ctx, storagev1.SchemeGroupVersion.WithResource("csidrivers"), "", driver).Absent() {
 		return Lead{}
 	}
