@@ -255,12 +255,26 @@ func readSpans(age time.Duration) []draw.Span {
 // drawNews draws the current message in the last row, and in as many rows above it as the full text needs, up to half
 // of the screen. It returns the number of rows.
 func (m *Model) drawNews(a draw.Area) int {
-	style := theme.Info
-	glyph := m.o.Theme.Glyphs().Info
-	if m.toast.Bad {
-		style, glyph = theme.Bad, m.o.Theme.Glyphs().Bad
+	glyphs := m.o.Theme.Glyphs()
+
+	style, glyph := theme.Info, glyphs.Info
+	switch {
+	case m.toast.Bad:
+		style, glyph = theme.Bad, glyphs.Bad
+	case m.toast.Style == theme.Warn:
+		style, glyph = theme.Warn, glyphs.Warn
+	case m.toast.Style == theme.Good:
+		style, glyph = theme.Good, glyphs.Good
 	}
-	return m.drawText(a, m.toast.rows(m.w), glyph, style)
+
+	text, warning := m.toast.rows(m.w)
+	warning = warning[:min(len(warning), max(0, m.h/2-len(text)))]
+	if len(warning) > 0 {
+		m.drawText(a, warning, glyphs.Warn, theme.Warn)
+	}
+
+	above := a.Sub(draw.Rect{W: a.W(), H: a.H() - len(warning)})
+	return m.drawText(above, text, glyph, style) + len(warning)
 }
 
 // drawText draws rows at the bottom of an area, up to half of the screen, and returns how many.
@@ -276,8 +290,11 @@ func (m *Model) drawText(a draw.Area, rows []line, glyph rune, style theme.Style
 }
 
 // rows wraps the message to a width.
-func (t *toastState) rows(width int) []line {
-	return wrap(t.Text.String(), width-2, theme.Default)
+func (t *toastState) rows(width int) (text, warning []line) {
+	if t.Warning.Width() > 0 {
+		warning = wrap(t.Warning.String(), width-2, theme.Default)
+	}
+	return wrap(t.Text.String(), width-2, theme.Default), warning
 }
 
 // drawFooter draws the prompt, or hints for the keys that work here.

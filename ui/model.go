@@ -356,12 +356,13 @@ func (m *Model) set(msg SettingsMsg) tea.Cmd {
 // Say shows a message in the footer. Other goroutines send the ToastMsg to the program instead.
 func (m *Model) Say(t pane.ToastMsg) {
 	d := 4 * time.Second
-	if t.Bad {
+	if t.Bad || t.Style == theme.Warn || t.Warning.Width() > 0 {
 		d = 10 * time.Second
 	}
 	m.toast = toastState{ToastMsg: t}
 	if m.w >= MinWidth {
-		d += time.Duration(len(m.toast.rows(m.w))-1) * longer
+		text, warning := m.toast.rows(m.w)
+		d += time.Duration(len(text)+len(warning)-1) * longer
 	}
 	m.toast.until = m.o.Now().Add(d)
 	m.dirty = true

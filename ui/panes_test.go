@@ -70,6 +70,14 @@ func TestErrorsOfPanesAreToasts(t *testing.T) {
 	s.mustNotShow(t, "gone")
 }
 
+func TestWarningOfASuccessHasItsOwnRow(t *testing.T) {
+	s := newScreen(t, 80, 24, theme.Options{})
+	s.send(pane.ToastMsg{Text: safe.Lit("web complete"), Style: theme.Good, Warning: safe.Lit("warning: a port")})
+	s.wait(9 * time.Second)
+	s.mustShow(t, "✓ web complete", "! warning: a port")
+	s.mustNotShow(t, "✗ web")
+}
+
 // If a key needs another goroutine, the screen waits for the result and draws it when it is ready. Otherwise it does
 // not wait.
 func TestScreenWaitsForAnswer(t *testing.T) {

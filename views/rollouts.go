@@ -194,12 +194,29 @@ func (r *Rollout) awaitNews(ctx context.Context) tea.Cmd {
 
 func (r *Rollout) announce(ctx context.Context, step rollout.Step) tea.Cmd {
 	subject := "Rollout of " + r.target.String()
+	toast := Send(toastOfStep(subject, step))
 	if step.Type != rollout.End {
-		return tea.Batch(Toast(subject+" is held up: "+step.Summary, true), r.awaitNews(ctx))
+		return tea.Batch(toast, r.awaitNews(ctx))
 	}
 
-	toast := Toast(subject+" "+step.Text(), step.Outcome != rollout.Complete || len(step.Warnings) > 0)
 	return tea.Batch(toast, r.env.notify(subject+": "+string(step.Outcome)))
+}
+
+// toastOfStep is bad only for a rollout that has failed.
+func toastOfStep(subject string, step rollout.Step) pane.ToastMsg {
+	switch {
+	case step.Type != rollout.End:
+		return pane.ToastMsg{Text: safe.String(subject + " is held up: " + step.Summary), Style: theme.Warn}
+	case step.Outcome == rollout.Failed:
+		return pane.ToastMsg{Text: safe.String(subject + " " + step.Text()), Bad: true}
+	case step.Outcome != rollout.Complete:
+		return pane.ToastMsg{Text: safe.String(subject + " " + step.Text()), Style: theme.Warn}
+	}
+
+	warning := rollout.JoinWarnings(step.Warnings)
+	step.Warnings = nil
+
+	return pane.ToastMsg{Text: safe.String(subject + " " + step.Text()), Style: theme.Good, Warning: safe.String(warning)}
 }
 
 // notify rings with a notification too, since tmux and many terminals drop that.

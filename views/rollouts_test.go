@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"fathom/analysis/rollout"
+	"fathom/theme"
 )
 
 func TestOutcomeStaysUntilItHasBeenSeen(t *testing.T) {
@@ -32,6 +33,26 @@ func TestOutcomeStaysUntilItHasBeenSeen(t *testing.T) {
 		r.MarkSeen()
 		if r.IsOver() != c.goesIfOpen {
 			t.Errorf("%+v on its screen: over is %t", c.end, r.IsOver())
+		}
+	}
+}
+
+func TestOnlyAFailedRolloutIsAnnouncedAsBad(t *testing.T) {
+	for _, c := range []struct {
+		step          rollout.Step
+		isBad         bool
+		style         theme.Style
+		text, warning string
+	}{
+		{rollout.Step{Type: rollout.End, Outcome: rollout.Complete, Message: "ready"}, false, theme.Good, "web complete: ready", ""},
+		{rollout.Step{Type: rollout.End, Outcome: rollout.Complete, Message: "ready", Warnings: []string{"a port."}}, false, theme.Good, "web complete: ready", "warning: a port"},
+		{rollout.Step{Type: rollout.End, Outcome: rollout.Paused, Message: "0/2"}, false, theme.Warn, "web paused: 0/2", ""},
+		{rollout.Step{Type: rollout.Cause, Summary: "no node fits"}, false, theme.Warn, "web is held up: no node fits", ""},
+		{rollout.Step{Type: rollout.End, Outcome: rollout.Failed, Message: "exit 1"}, true, theme.Default, "web failed: exit 1", ""},
+	} {
+		got := toastOfStep("web", c.step)
+		if got.Bad != c.isBad || got.Style != c.style || got.Text.String() != c.text || got.Warning.String() != c.warning {
+			t.Errorf("%s: %+v", c.text, got)
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"fathom/internal/impact"
 	"fathom/internal/safe"
 	"fathom/keymap"
+	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/watchers/feed"
 )
@@ -217,6 +218,10 @@ type GoneMsg struct{ Namespace, Instead string }
 type ToastMsg struct {
 	Text safe.Text
 	Bad  bool
+	// Style is [theme.Good] for a success and [theme.Warn] for what needs attention, unless the message is Bad.
+	Style theme.Style
+	// Warning follows in rows of its own. It may be empty.
+	Warning safe.Text
 }
 
 // WaitMsg reports that the answer to a key takes a while. Until it arrives, keys do not go to the view, and Esc
