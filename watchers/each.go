@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
@@ -26,6 +27,47 @@ const (
 func (h *Hub) Namespaces(ctx context.Context) []string {
 	names, _ := h.spaces.names(ctx, h, "")
 	return names
+}
+
+// InReadableNamespaces is [Hub.InEachNamespace] for a user who may read only some namespaces of the selection. If all at once are
+// forbidden, it tries those that lists fall back to. only has the namespaces that were read, and is nil if none was left out.
+// read must have no effect if it is forbidden.
+func (h *Hub) InReadableNamespaces(ctx context.Context, selection string, read func(ctx context.Context, namespace string) error) (only []string, err error) {
+	var refusal error
+
+	try := func(ctx context.Context, namespace string) error {
+		err := read(ctx, namespace)
+		if apierrors.IsForbidden(err) {
+			refusal = cmp.Or(refusal, err)
+			return nil
+		}
+
+		only = append(only, namespace)
+		return err
+	}
+
+	triedAllAtOnce := false
+	err = h.InEachNamespace(ctx, selection, func(namespace string) error {
+		triedAllAtOnce = namespace == ""
+		return try(ctx, namespace)
+	})
+	if err != nil || refusal == nil {
+		return nil, err
+	}
+
+	if triedAllAtOnce {
+		names, _ := h.spaces.names(ctx, h, selection)
+		for _, name := range names {
+			if err := try(asGuess(ctx), name); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if len(only) == 0 {
+		return nil, refusal
+	}
+
+	return only, nil
 }
 
 type unaskedKey struct{}

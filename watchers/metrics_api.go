@@ -38,6 +38,19 @@ func (of UsageOf) GVR(version string) schema.GroupVersionResource {
 
 // Usage implements UsageOrigin with the newest version of the metrics API that the server has. The one that has answered is asked first.
 func (a *apiServer) Usage(ctx context.Context, of UsageOf) (body io.ReadCloser, err error) {
+	if isPodList := !of.Nodes && of.Pod == ""; isPodList { // which a tenant tries in many namespaces, every 15 s
+		access := accessTo("list", of.GVR(""), of.Namespace, "")
+		if err := a.refusals.check(ctx, access, a.reviewAge(ctx)); err != nil {
+			return nil, err
+		}
+
+		defer func() {
+			if err == nil || apierrors.IsForbidden(err) { // a metrics server that is down is no outage of the API server
+				a.refusals.note(access, err)
+			}
+		}()
+	}
+
 	first := int(a.usageVersion.Load())
 
 	for i := range usageVersions {

@@ -103,6 +103,8 @@ func (m *Meter) note(st feed.State) feed.State {
 	case feed.Live:
 		if m.Now.Old() {
 			st.Why = "usage as of " + m.Now.State.Since.Local().Format("15:04:05")
+		} else {
+			st.Why = m.WhyPartial(st)
 		}
 	case feed.Unsupported:
 		st.Why = "no metrics API"
@@ -115,6 +117,14 @@ func (m *Meter) note(st feed.State) feed.State {
 		}
 	}
 	return st
+}
+
+// WhyPartial says where usage was measured, if that is not everywhere. Rows that are only those of some namespaces say so themselves.
+func (m *Meter) WhyPartial(rows feed.State) string {
+	if m.Now.OnlyIn == nil || rows.SomeNamespaces || rows.ReadIn != "" {
+		return ""
+	}
+	return "metrics forbidden outside " + figure.Some(m.Now.OnlyIn, 3)
 }
 
 // reading is a number that a column shows of a usage; ok is false where there is none.

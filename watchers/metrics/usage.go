@@ -58,7 +58,9 @@ type Usages struct {
 	// Elsewhere means that there is none because the objects do not come from the API server.
 	Elsewhere bool
 	Pods      int // how many were measured
-	of        map[uint64]Usage
+	// OnlyIn are the namespaces that were measured, if others are forbidden.
+	OnlyIn []string
+	of     map[uint64]Usage
 }
 
 // Old reports whether the usage was measured too long ago to be shown as the present. It goes by the wall clock, which
@@ -115,7 +117,7 @@ func (m *meter) read(ctx context.Context, into *Usages) error {
 	m.owners.next()
 	defer m.owners.releaseLists()
 
-	return m.hub.InEachNamespace(ctx, m.of.Namespace, func(namespace string) error {
+	readIn := func(ctx context.Context, namespace string) error {
 		of := m.of
 		of.Namespace = namespace
 		body, err := o.Usage(ctx, of)
@@ -124,7 +126,15 @@ func (m *meter) read(ctx context.Context, into *Usages) error {
 		}
 		defer body.Close()
 		return m.decode(ctx, body, into)
-	})
+	}
+	if m.of.Nodes {
+		return readIn(ctx, "")
+	}
+
+	only, err := m.hub.InReadableNamespaces(ctx, m.of.Namespace, readIn)
+	into.OnlyIn = only
+
+	return err
 }
 
 // wireUsage is a NodeMetrics or a PodMetrics.

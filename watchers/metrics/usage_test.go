@@ -152,3 +152,45 @@ func TestBytesPerUsage(t *testing.T) {
 		t.Errorf("%d bytes per pod, at most %d; %d measured", per, most, u.Len())
 	}
 }
+
+func TestTenantsUsageIsReadByNamespace(t *testing.T) {
+	for _, c := range []struct {
+		selection string
+		known     []string
+		want      string
+	}{
+		{"", []string{"shop", "other", "data"}, "300m in [shop data]"},
+		{"shop,other", nil, "100m in [shop]"},
+		{"shop,data", nil, "300m in []"},
+		{"", []string{"other"}, "forbidden"},
+		{"", nil, "forbidden"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			a := testwatch.NewAPI(t)
+			for _, path := range []string{"/api/v1/namespaces", "/apis/metrics.k8s.io/v1/pods", "/apis/metrics.k8s.io/v1/namespaces/other/pods"} {
+				a.Handle(path, func(w http.ResponseWriter, _ *http.Request) {
+					testwatch.Fail(w, http.StatusForbidden, "Forbidden", "no")
+				})
+			}
+			for namespace, cpu := range map[string]string{"shop": "app 100m", "data": "app 200m"} {
+				a.Handle("/apis/metrics.k8s.io/v1/namespaces/"+namespace+"/pods", func(w http.ResponseWriter, _ *http.Request) {
+					fmt.Fprint(w, measuredList(measured(namespace, "web", "", cpu)))
+				})
+			}
+
+			hub := testorigin.HubOf(a, watchers.Options{FallbackNamespaces: c.known})
+			latest, done := NewMeters(hub, Interval).Usage(watchers.UsageOf{Namespace: c.selection})
+			defer done()
+
+			u := settled(t, latest, 0)
+			sum, _ := u.Of("", "")
+			got := fmt.Sprintf("%dm in %v", sum.MilliCPU, u.OnlyIn)
+			if u.State.Phase == feed.Denied {
+				got = "forbidden"
+			}
+			if got != c.want {
+				t.Errorf("%q with %v known: %s (%+v), want %s", c.selection, c.known, got, u.State, c.want)
+			}
+		})
+	}
+}

@@ -173,6 +173,9 @@ func (p *capacityList) Title() pane.Title {
 }
 
 func (p *capacityList) usageCaveat() coverage.Caveat {
+	if why := p.meter.WhyPartial(p.State()); why != "" {
+		return coverage.Caveat{Mark: "usage incomplete", Text: "Usage is incomplete: " + why + "."}
+	}
 	if p.table == nil || p.meter.Now.Current() || p.State().Doing != "" {
 		return coverage.Caveat{}
 	}
