@@ -48,6 +48,12 @@ func (e *Service) SubscribeRows(of kinds.Resource, namespace string) watchers.Ve
 	return e.Subscribe(Demand{Namespace: namespace, Resources: []kinds.Resource{of}}).ForRows()
 }
 
+// SubscribeClaims is SubscribeRows for a list of PVCs that also has their usage measured.
+func (e *Service) SubscribeClaims(of kinds.Resource, namespace string, kubelets *Kubelets) watchers.Verdicts {
+	requested := func() Request { return Request{Kubelets: kubelets} }
+	return e.Subscribe(Demand{Namespace: namespace, Resources: []kinds.Resource{of}, Requested: requested}).ForRows()
+}
+
 // Inspect returns the verdict on one object, and its fault or nil. Unless that is stored, it sends requests, but opens no watch.
 func (e *Service) Inspect(ctx context.Context, o Object, now time.Time) (finding.Verdict, *Fault) {
 	return e.engine.Inspect(ctx, o, now)

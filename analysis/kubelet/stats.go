@@ -6,6 +6,8 @@ import (
 	"sync"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
 	"fathom/watchers"
 	"fathom/watchers/mounts"
 	"fathom/watchers/scan"
@@ -20,6 +22,9 @@ const Denied = "Reading volume usage is forbidden: needs get on nodes/proxy."
 // readVolumes asks a kubelet how full its volumes are, and leaves the answer with the hub.
 func readVolumes(ctx context.Context, h *watchers.Hub, api Proxy, node string) error {
 	body, err := api.Stream(ctx, nodesPath+node+"/proxy/stats/summary", "application/json")
+	if apierrors.IsForbidden(err) {
+		h.Mounts().NoteRefusal()
+	}
 	if err != nil {
 		return err
 	}

@@ -203,9 +203,7 @@ func (s *storage) follow(c *claim, verdict finding.Verdict, pods []*attach.Pod) 
 		}
 	}
 	r.Attached = s.Attached(r.Volume)
-	if r.Cause == diagnosis.UsageUnknown { // this view has a column for that
-		r.Cause = ""
-	}
+	r.Verdict = diagnosis.WithoutUnknownUsage(r.Verdict) // this view has a column for that
 
 	unused := len(pods) == 0 && !s.podsUnread(c.Namespace)
 	switch {

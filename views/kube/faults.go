@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	tea "charm.land/bubbletea/v2"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/analysis/diagnosis"
@@ -64,6 +65,22 @@ func ToKubelets(env *views.Env) (api kubelet.Proxy, whyNot string) {
 		return nil, "Kubelet volume usage is unavailable in read-only mode."
 	}
 	return KubeletProxy(env), ""
+}
+
+// kubeletsFor returns those that a list asks how full volumes are, or nil. Such requests stand out in an audit log, so only a list
+// of PVCs that the user has opened sends them. print stays as cheap as kubectl get, and says that usage is unknown.
+func kubeletsFor(env *views.Env, r pane.Ref, of kinds.Resource) *diagnosis.Kubelets {
+	isClaims := of.GVR.GroupResource() == corev1.Resource("persistentvolumeclaims")
+	if !isClaims || r.Linked || env.Printing {
+		return nil
+	}
+
+	api, _ := ToKubelets(env)
+	if api == nil {
+		return nil
+	}
+
+	return &diagnosis.Kubelets{API: api}
 }
 
 // DiagnosisKey returns the key that best explains why an object of a resource is unhealthy.

@@ -25,6 +25,9 @@ func (p *Resource) openRows(k Kind, key watchers.Key, q feed.Query) *feed.Feed {
 	if down := p.downPods; len(down) > 0 {
 		k.Row = func(r feed.Row, _ [][]feed.Row) feed.Row { return correctMirrorPod(r, down) }
 	}
+	if p.kubelets != nil {
+		return p.Env.Hub.Join(watchers.Join{Of: key, Verdicts: p.Env.Diagnosis().SubscribeClaims(k.Resource, key.Namespace, p.kubelets)}, q)
+	}
 	return k.open(p.Env, key, q)
 }
 

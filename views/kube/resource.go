@@ -35,6 +35,8 @@ type Resource struct {
 	known  *knownNamespaces // nil unless it stands in for the rows
 	// downPods are the static pods of this node whose rows are corrected.
 	downPods map[string]string
+	// kubelets measure the volumes of a list of PVCs. They are nil for other lists.
+	kubelets *diagnosis.Kubelets
 	// discovered is the discovery whose version of the resource it shows. It is nil for a kind with typed rows.
 	discovered *cluster.Resources
 }
@@ -44,7 +46,7 @@ func NewResource(env *views.Env, r pane.Ref, k Kind, listed bool) (*Resource, er
 	if k.Kind == "Namespace" && env.Memory != nil {
 		k.Columns = append([]list.Column{favouriteColumn(env)}, k.Columns...)
 	}
-	p := &Resource{kind: k}
+	p := &Resource{kind: k, kubelets: kubeletsFor(env, r, k.Resource)}
 	if k.Uses != nil {
 		p.uses = NewMeter(*k.Uses)
 		k.Columns = p.uses.beside(k.Columns, env.Theme)

@@ -49,8 +49,16 @@ func statusColumn[R feed.Row](title, key string, word func(R) string) list.Colum
 
 // verdictColumn is for kinds that have no status in a word. Printed tables do not have it, so that they stay those of kubectl.
 func verdictColumn() list.Column {
-	c := statusColumn("VERDICT", "verdict", func(r feed.Row) string { return VerdictWord(kinds.VerdictOf(r)) }).WithWidth(13).WithMax(24)
+	c := statusColumn("VERDICT", "verdict", func(r feed.Row) string { return verdictWithFact(kinds.VerdictOf(r)) }).WithWidth(13).WithMax(26)
 	return c.JSON(func(r feed.Row) any { return kinds.VerdictOf(r).Health.String() }).OnScreen()
+}
+
+// verdictWithFact leads with what was measured. A fault keeps its word, which needs no colour and which a filter finds.
+func verdictWithFact(v finding.Verdict) string {
+	if v.Health.IsFault() {
+		return JoinWith(v.Fact, ", ", VerdictWord(v))
+	}
+	return cmp.Or(v.Fact, VerdictWord(v))
 }
 
 // VerdictWord returns a verdict in a word or two.

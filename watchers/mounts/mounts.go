@@ -38,9 +38,10 @@ const Kept = 10 * time.Minute
 
 // Store has the volumes of a cluster. Its zero value is empty.
 type Store struct {
-	mu      sync.Mutex
-	byClaim map[types.NamespacedName]Volume
-	version int
+	mu          sync.Mutex
+	byClaim     map[types.NamespacedName]Volume
+	version     int
+	isForbidden bool // the last request for a kubelet was
 }
 
 // Note keeps what a kubelet has just said.
@@ -50,6 +51,7 @@ func (s *Store) Note(said []Volume) {
 	if s.byClaim == nil {
 		s.byClaim = map[types.NamespacedName]Volume{}
 	}
+	s.setForbidden(false)
 	now := time.Now()
 	maps.DeleteFunc(s.byClaim, func(_ types.NamespacedName, v Volume) bool { return now.Sub(v.ReadAt) > Kept })
 	for _, v := range said {
@@ -61,7 +63,29 @@ func (s *Store) Note(said []Volume) {
 	}
 }
 
-// Version changes whenever a volume is noted.
+// NoteRefusal keeps that the user may not ask kubelets, until one answers.
+func (s *Store) NoteRefusal() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.setForbidden(true)
+}
+
+// setForbidden needs the lock.
+func (s *Store) setForbidden(is bool) {
+	if is != s.isForbidden {
+		s.isForbidden = is
+		s.version++
+	}
+}
+
+// IsForbidden reports whether the last request for a kubelet was.
+func (s *Store) IsForbidden() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.isForbidden
+}
+
+// Version changes whenever a volume is noted, and with [Store.IsForbidden].
 func (s *Store) Version() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()

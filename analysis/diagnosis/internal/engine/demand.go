@@ -40,7 +40,7 @@ type Demand struct {
 	Requested func() Request
 }
 
-// Request allows reads that stand out in an audit log, so they are for a user who has asked for the faults.
+// Request allows reads that stand out in an audit log, so they are for a user who has asked for the faults, or for the PVCs.
 type Request struct {
 	Secrets  bool                   // those with the certificates of Ingresses and Gateways
 	Kubelets *storagerules.Kubelets // may be nil
@@ -101,7 +101,7 @@ func (p *plan) scansKind(r cluster.Resource) bool {
 	case operatorsScan:
 		return p.Faults && isSelected
 	case volumeScan:
-		return p.Faults && p.scansKind(cluster.Resource{Name: rules.Claims.Resource})
+		return p.Requested != nil && p.scansKind(cluster.Resource{Name: rules.Claims.Resource})
 	case rules.FullName(helm.Secrets), rules.FullName(helm.ConfigMaps):
 		return p.Faults && isSelected || slices.Contains(p.Resources, rules.Release)
 	default:

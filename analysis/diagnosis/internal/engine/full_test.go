@@ -39,6 +39,7 @@ func TestFullInAPreview(t *testing.T) {
 			v, _ := New(h).Inspect(t.Context(), Object{Of: kinds.Resource{GVR: rules.Claims.WithVersion("v1"), Kind: "PersistentVolumeClaim", Namespaced: true}, Row: nil, Whole: o}, time.Now())
 			return fmt.Sprint(v.Health, " ", v.Why)
 		}
+		const unmeasured = "fine Volume usage is unknown: it was not measured."
 		made := time.Now()
 		h.Mounts().Note([]mounts.Volume{{UsedBytes: 1000, PVCRef: types.NamespacedName{Namespace: "x", Name: "data"}}})
 		for _, c := range []struct {
@@ -47,7 +48,7 @@ func TestFullInAPreview(t *testing.T) {
 			capacity, want string
 		}{
 			{0, made, "1Ki", "degraded The volume has no space left."}, {3 * time.Minute, made, "1Ki", "degraded The volume has no space left, as of 3 minutes ago."},
-			{0, made.Add(time.Minute), "1Ki", "fine "}, {0, made, "2Ki", "fine "}, {8 * time.Minute, made, "1Ki", "fine "},
+			{0, made.Add(time.Minute), "1Ki", unmeasured}, {0, made, "2Ki", unmeasured}, {8 * time.Minute, made, "1Ki", unmeasured},
 		} {
 			<-time.After(c.wait)
 			if got := judged(c.created, c.capacity); got != c.want {

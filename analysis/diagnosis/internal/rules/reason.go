@@ -18,6 +18,7 @@ import (
 type Reason struct {
 	Cause      string           // a few words that are the same for all faults with this cause: "image pull"
 	Short      string           // the fact for a row; if it is empty, Why is short enough
+	Fact       string           // see [finding.Finding]
 	Why        string           // in a sentence or two
 	Next       string           // what to do, if Why does not say it
 	Since      time.Time        // zero if it is not known
@@ -125,7 +126,7 @@ func (r Reason) text() string {
 
 // Verdict returns the verdict on an object that has this reason.
 func (r Reason) Verdict(s finding.Severity) finding.Verdict {
-	return finding.Faulty(finding.Finding{Severity: s, Cause: r.Cause, Why: r.text(), Next: r.Next, Since: r.Since})
+	return finding.Faulty(finding.Finding{Severity: s, Cause: r.Cause, Why: r.text(), Fact: r.Fact, Next: r.Next, Since: r.Since})
 }
 
 // Fault returns the fault of an object that has this reason.

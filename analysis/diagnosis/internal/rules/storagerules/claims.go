@@ -4,6 +4,8 @@ package storagerules
 import (
 	"context"
 	"slices"
+	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -14,6 +16,7 @@ import (
 
 	"fathom/analysis/diagnosis/internal/rules"
 	"fathom/analysis/diagnosis/internal/rules/statusrules"
+	"fathom/analysis/kubelet"
 	"fathom/internal/finding"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
@@ -25,7 +28,7 @@ var ClaimRule = rules.Rule{
 	Inputs: rules.Inputs{Watches: []schema.GroupVersionResource{kinds.Events()}},
 	Start: func(s *rules.Facts, of kinds.Resource) rules.Pass {
 		p := &claimPass{facts: s, of: of, bound: map[types.NamespacedName]boundClaim{}, unbound: map[string]*corev1.PersistentVolumeClaim{}}
-		p.mounts = s.Hub.Mounts().Version()
+		p.mounts, p.remarks = s.Hub.Mounts().Version(), map[string]finding.Finding{}
 
 		return rules.Pass{Take: p.take, Finish: p.finish}
 	},
@@ -33,6 +36,18 @@ var ClaimRule = rules.Rule{
 
 // UsageUnknown stands beside the verdict on a PVC that may be full.
 const UsageUnknown = "usage unknown"
+
+const notMeasured = "Volume usage is unknown: it was not measured."
+
+// WithoutUnknownUsage takes [UsageUnknown] and its reason out of a verdict.
+func WithoutUnknownUsage(v finding.Verdict) finding.Verdict {
+	if v.Cause == UsageUnknown {
+		own := strings.TrimSuffix(strings.TrimSuffix(v.Why, notMeasured), kubelet.Denied)
+		v.Cause, v.Fact, v.Why = "", "", strings.TrimSpace(own)
+	}
+
+	return v
+}
 
 type claimPass struct {
 	facts  *rules.Facts
@@ -43,7 +58,7 @@ type claimPass struct {
 	bound       map[types.NamespacedName]boundClaim
 	withVolumes map[string]bool // namespaces
 	full        []*rules.Suspect
-	unmeasured  []string // IDs
+	remarks     map[string]finding.Finding // on the usage of bound PVCs, by ID
 }
 
 func (p *claimPass) take(o *unstructured.Unstructured) {
@@ -70,8 +85,21 @@ func (p *claimPass) take(o *unstructured.Unstructured) {
 	}
 
 	capacity, _ := resource.ParseQuantity(watchers.TextAt(o.Object, "status", "capacity", "storage")) // 0 if it is missing
-	if _, isMeasured := p.facts.Hub.Mounts().Of(&meta, capacity.Value()); !isMeasured {
-		p.unmeasured = append(p.unmeasured, meta.ID())
+	p.remarks[meta.ID()] = p.describeUsage(&meta, capacity.Value())
+}
+
+// describeUsage returns what stands beside the verdict on a PVC that has no fault.
+func (p *claimPass) describeUsage(claim *kinds.Meta, capacity int64) finding.Finding {
+	store, now := p.facts.Hub.Mounts(), p.facts.Now
+
+	switch usage, isMeasured := store.Of(claim, capacity); {
+	case isMeasured:
+		p.facts.RerunAt(now.Add(time.Minute)) // the fact says how old it is
+		return finding.Finding{Fact: usedPart(usage, capacity, now)}
+	case store.IsForbidden():
+		return finding.Finding{Cause: UsageUnknown, Fact: UsageUnknown + ": forbidden", Why: kubelet.Denied}
+	default:
+		return finding.Finding{Cause: UsageUnknown, Why: notMeasured}
 	}
 }
 
@@ -84,9 +112,9 @@ func (p *claimPass) finish(ctx context.Context, k *rules.Scanned) {
 	}
 	explainPending(ctx, p.facts, pending)
 
-	for _, id := range p.unmeasured {
+	for id, remark := range p.remarks {
 		if own, isJudged := k.Verdicts[id]; isJudged && own.Health == finding.Fine && own.Cause == "" {
-			own.Cause = UsageUnknown
+			own.Cause, own.Fact, own.Why = remark.Cause, remark.Fact, strings.TrimSpace(own.Why+" "+remark.Why)
 			k.Verdicts[id] = own
 		}
 	}

@@ -1,6 +1,7 @@
 package storagerules
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -26,6 +27,26 @@ func meantFull(l kinds.Labels) bool {
 	return l.Get("alerts.k8s.io/KubePersistentVolumeFillingUp") == "disabled" || l.Get("excluded_from_alerts") == "true"
 }
 
+// oldUsage is the age from which a measurement says how old it is. Kubelets are asked once a minute.
+const oldUsage = 2 * time.Minute
+
+// usedPart says in a few words how full a volume is. It is "" for a block device.
+func usedPart(v mounts.Volume, capacity int64, now time.Time) string {
+	if v.Used() < 0 {
+		return ""
+	}
+
+	fact := fmt.Sprintf("%d%% used", v.Used())
+	if v.IsShared(capacity) {
+		fact = "disk " + fact
+	}
+	if age := now.Sub(v.ReadAt); age >= oldUsage {
+		fact += fmt.Sprintf(" %dm ago", int(age.Minutes()))
+	}
+
+	return fact
+}
+
 // withUsage adds to the verdict on a claim how full its volume is. A fault of its own comes first, such as an expansion that has failed.
 func withUsage(own finding.Verdict, labels kinds.Labels, claim *corev1.PersistentVolumeClaimStatus, v mounts.Volume, now time.Time) finding.Verdict {
 	f, it, capacity := finding.Finding{Severity: finding.Warning, Cause: "full"}, "The volume", claim.Capacity.Storage().Value()
@@ -37,7 +58,7 @@ func withUsage(own finding.Verdict, labels kinds.Labels, claim *corev1.Persisten
 	case own.Health.IsFault(), meantFull(labels), slices.Equal(claim.AccessModes, []corev1.PersistentVolumeAccessMode{corev1.ReadOnlyMany}):
 		return own
 	case v.Inodes > 0 && v.InodesFree == 0 && !slices.Contains(claim.AccessModes, corev1.ReadWriteMany): // CephFS has no limit, and says that none are free
-		f.Why = it + " has no inodes left, so no files can be created"
+		f.Fact, f.Why = "no inodes left", it+" has no inodes left, so no files can be created"
 	case v.Used() < AlmostFull, shared && v.AvailableBytes >= capacity:
 		return own
 	case v.AvailableBytes == 0:
@@ -47,7 +68,8 @@ func withUsage(own finding.Verdict, labels kinds.Labels, claim *corev1.Persisten
 			f.Cause = "almost full"
 		}
 	}
-	if age := now.Sub(v.ReadAt); age >= 2*time.Minute {
+	f.Fact = cmp.Or(f.Fact, usedPart(v, capacity, now))
+	if age := now.Sub(v.ReadAt); age >= oldUsage {
 		f.Why += ", as of " + figure.Plural(int(age.Minutes()), "minute") + " ago"
 	}
 	f.Why = strings.TrimSpace(f.Why + ". " + own.Why) // how far its expansion is
@@ -71,5 +93,5 @@ func fullSuspect(s *rules.Facts, o *unstructured.Unstructured, of kinds.Resource
 	}
 
 	s.RerunAt(now.Add(time.Minute)) // the reason says how old the usage is
-	return &rules.Suspect{Meta: m, Of: of, Severity: v.Severity, Reason: rules.Reason{Cause: v.Cause, Why: v.Why}, ReadAt: usage.ReadAt}
+	return &rules.Suspect{Meta: m, Of: of, Severity: v.Severity, Reason: rules.Reason{Cause: v.Cause, Why: v.Why, Fact: v.Fact}, ReadAt: usage.ReadAt}
 }

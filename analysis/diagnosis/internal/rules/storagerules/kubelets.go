@@ -10,6 +10,7 @@ import (
 
 	"fathom/analysis/diagnosis/internal/rules"
 	"fathom/analysis/kubelet"
+	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/watchers"
 	"fathom/watchers/feed"
@@ -43,7 +44,8 @@ func (k *Kubelets) Ask(ctx context.Context, s *rules.Facts, namespaces map[strin
 		return nil
 	}
 	pods, read := watchers.ListRows[feed.Row](ctx, s.Hub, watchers.Query{GVR: kinds.Pods(), Namespace: s.Namespace, From: watchers.FromWatch})
-	if read.Err != nil {
+	hasOwnPods := read.Level() == coverage.Forbidden && len(pods) > 0 // a tenant's, in all namespaces
+	if read.Err != nil && !hasOwnPods {
 		return rules.IgnoreForbidden(read.Err) // the list says so itself
 	}
 	// Who may not list nodes waits for the lost ones in vain.
