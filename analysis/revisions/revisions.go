@@ -34,7 +34,8 @@ type Revision struct {
 	Renumbered  time.Time // when a ControllerRevision got its number, if managedFields say so
 	Template    map[string]any
 	Annotations map[string]string
-	Ready       int64  // its pods that are ready; only known for Deployments
+	Pods        int64  // its pods that are not terminating; only known for Deployments
+	Ready       int64  // those of them that are ready
 	In          Object // the ReplicaSet or ControllerRevision that keeps it
 }
 
@@ -81,6 +82,7 @@ func RevisionIn(kind string, o *unstructured.Unstructured) Revision {
 
 	if kind == "ReplicaSet" {
 		r.Number, _ = strconv.ParseInt(r.Annotations["deployment.kubernetes.io/revision"], 10, 64)
+		r.Pods, _, _ = unstructured.NestedInt64(o.Object, "status", "replicas")
 		r.Ready, _, _ = unstructured.NestedInt64(o.Object, "status", "readyReplicas")
 		r.Template = PodTemplate(o.Object)
 		unstructured.RemoveNestedField(r.Template, "metadata", "labels", appsv1.DefaultDeploymentUniqueLabelKey)

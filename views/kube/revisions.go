@@ -65,6 +65,16 @@ func (r *revisionRow) describeRollback() (string, theme.Style) {
 	return strings.Join(r.what, ", "), theme.Default
 }
 
+func (r *revisionRow) describePods() (string, theme.Style) {
+	switch {
+	case r.Ready < r.Pods:
+		return fmt.Sprintf("%d/%d", r.Ready, r.Pods), theme.Warn
+	case r.Ready > 0:
+		return fmt.Sprintf("%d ready", r.Ready), theme.Good
+	}
+	return "-", theme.Default
+}
+
 func newRevisions(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	type R = *revisionRow
 	of := r.Object
@@ -73,12 +83,7 @@ func newRevisions(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		Columns: []list.Column{
 			list.Number("REVISION", "revision", func(r R) int64 { return r.Number }).WithPriority(0).WithMin(8),
 			list.When("AGE", "createdAt", func(r R) time.Time { return r.Created }).WithPriority(0),
-			list.Styled("PODS", "pods", func(r R) (string, theme.Style) {
-				if r.Ready > 0 {
-					return fmt.Sprintf("%d ready", r.Ready), theme.Good
-				}
-				return "-", theme.Default
-			}).WithWidth(8),
+			list.Styled("PODS", "pods", R.describePods).WithWidth(8),
 			list.Styled("ROLLING BACK WOULD CHANGE", "changes", R.describeRollback).WithPriority(0).Flex().WithMin(30).Long(),
 			list.Word("CAUSE", "cause", func(r R) string { return cmp.Or(r.Cause(), "-") }).WithPriority(2).WithMax(40),
 		},

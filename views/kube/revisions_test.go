@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/actions/registry"
+	rollouts "fathom/analysis/revisions"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
@@ -59,6 +60,25 @@ func TestRevisions(t *testing.T) {
 	p.Table.Top()
 	if targets, why := p.Targets(rollback); len(targets) != 0 || !strings.Contains(why, "3 is the current revision") {
 		t.Errorf("rolling back to the current revision: %v, %q", targets, why)
+	}
+}
+
+func TestRevisionCountsPodsThatAreNotReady(t *testing.T) {
+	for status, want := range map[string]string{
+		`{"replicas":2}`:                   "0/2",
+		`{"replicas":2,"readyReplicas":1}`: "1/2",
+		`{"replicas":2,"readyReplicas":2}`: "2 ready",
+		`{"replicas":0}`:                   "-",
+	} {
+		var set unstructured.Unstructured
+		if err := set.UnmarshalJSON([]byte(`{"kind":"ReplicaSet","status":` + status + `}`)); err != nil {
+			t.Fatal(err)
+		}
+
+		row := revisionRow{Revision: rollouts.RevisionIn("ReplicaSet", &set)}
+		if got, _ := row.describePods(); got != want {
+			t.Errorf("%s: got %q, want %q", status, got, want)
+		}
 	}
 }
 
