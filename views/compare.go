@@ -1,6 +1,8 @@
 package views
 
 import (
+	"path"
+
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/keymap"
@@ -15,11 +17,33 @@ const CompareObjectsIntent keymap.Intent = "object.compare"
 type pairer interface {
 	// Pair returns the two rows to compare, or why there are none.
 	Pair() (rows [2]feed.Row, why string)
+	// Single returns the selected row if no other is chosen with it, or nil.
+	Single() feed.Row
 	ObjectOf(feed.Row) (o pane.Object, why string)
 }
 
 func compareObjectsKey() Key {
-	return NewKey(CompareObjectsIntent, "=", "compare two marked objects", compareMarked)
+	return Key{Key: keymap.Key{Keys: "=", Help: "compare two objects"}, ID: CompareObjectsIntent, Do: compareChosen}
+}
+
+// compareChosen compares the two objects that are chosen in a list. With only one, it looks for the other among the candidates.
+func compareChosen(env *Env, p pane.Pane) tea.Cmd {
+	list, ok := p.(pairer)
+	if !ok || list.Single() == nil {
+		return compareMarked(p)
+	}
+
+	second, why := list.ObjectOf(list.Single())
+	if why != "" {
+		return Toast(why, true)
+	}
+
+	first, ok := env.Candidates.takePartnerOf(second)
+	if !ok {
+		env.Candidates.Add(second)
+		return Toast("press = on another "+second.Kind+" to compare it with "+path.Join(second.Namespace, second.Name), false)
+	}
+	return OpenComparison([2]pane.Side{{Object: first}, {Object: second}})
 }
 
 func compareMarked(p pane.Pane) tea.Cmd {

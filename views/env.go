@@ -129,6 +129,8 @@ type Env struct {
 	Memory *remember.Memory // what the user has set up in this context; nil remembers nothing
 	Drafts drafts.Set       // texts that were typed for keys, but not written yet
 	Image  string           // the last one that was chosen for a debug container or a node shell; only for the UI goroutine
+
+	Candidates Candidates // for a comparison; only for the UI goroutine
 }
 
 // Meters returns the readers of CPU and memory usage, which all panes share. It needs a Hub.

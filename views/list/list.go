@@ -135,6 +135,8 @@ type Pane struct {
 	isStale func(feed.Row) bool // nil if all rows have the same state
 
 	sought pane.Bookmark // see SeekBookmark; zero if no row is awaited
+
+	offered pane.Object // see offerMarked
 }
 
 // New returns the pane of a list.
@@ -458,6 +460,10 @@ func (p *Pane) Do(in keymap.Intent) tea.Cmd {
 		return p.onlyFaults()
 	case keymap.SaveTable:
 		return p.save()
+	case keymap.Mark, keymap.MarkDown, keymap.MarkRange, keymap.MarkClear:
+		views.MoveTable(p.Table, in)
+		p.offerMarked()
+		return nil
 	case keymap.SortAge:
 		if p.ageColumn() == "" {
 			return views.Toast("this view has no age column to sort by", true)

@@ -35,6 +35,32 @@ func (p *Pane) Pair() (pair [2]feed.Row, why string) {
 	return [2]feed.Row(rows), ""
 }
 
+// Single returns the selected row if no other is chosen with it, or nil.
+func (p *Pane) Single() feed.Row {
+	_, isGone := p.Table.Gone()
+	isCursorDisplaced := isGone && !p.Table.LostMarks() // a filter may hide the marked row on the way to the other
+	if _, why := p.Pair(); why == "" || isCursorDisplaced || p.Table.MarkCount() > 1 {
+		return nil
+	}
+	return p.Row()
+}
+
+// offerMarked makes the only marked object a candidate for a comparison in another list. Call it when the user has changed the marks.
+func (p *Pane) offerMarked() {
+	p.Env.Candidates.Remove(p.offered)
+	p.offered = pane.Object{}
+	if p.Table.MarkCount() != 1 {
+		return
+	}
+
+	for _, row := range Marked[feed.Row](p) {
+		if o, why := p.ObjectOf(row); why == "" {
+			p.offered = o
+			p.Env.Candidates.Add(o)
+		}
+	}
+}
+
 // ObjectOf returns the object of a row, or why it has none.
 func (p *Pane) ObjectOf(r feed.Row) (pane.Object, string) {
 	if p.decl.Target == nil {

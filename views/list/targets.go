@@ -103,7 +103,10 @@ func (p *Pane) Targets(a actions.Action) ([]actions.Target, string) {
 }
 
 // Unmark implements Actor.
-func (p *Pane) Unmark() { p.Table.ClearMarks() }
+func (p *Pane) Unmark() {
+	p.Table.ClearMarks()
+	p.offerMarked()
+}
 
 // Acted implements Acted.
 func (p *Pane) Acted(outs []actions.Outcome) tea.Cmd {
