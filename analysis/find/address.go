@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -16,21 +17,51 @@ type Address struct {
 	host string // in lower case, without a final dot
 }
 
-// ParseAddress also takes an address as logs have it: with a port, or in a URL. A host name needs a dot, because a single
+// ParseAddress also takes an address as logs have it; see [CutEndpoint]. Otherwise a host name needs a dot, because a single
 // label is an object's name.
 func ParseAddress(text string) Address {
-	if u, err := url.Parse(text); err == nil && u.Host != "" {
-		text = u.Hostname()
-	} else if host, _, err := net.SplitHostPort(text); err == nil {
-		text = host
+	if _, address := CutEndpoint(text); address.IsValid() {
+		return address
 	}
 
+	address := parseHost(text)
+	if isSingleLabel := address.host != "" && !strings.Contains(address.host, "."); isSingleLabel {
+		return Address{}
+	}
+
+	return address
+}
+
+// CutEndpoint takes a URL or HOST:PORT as it is pasted from an error message. It returns that without punctuation around it,
+// credentials, path and query, and its address, which is invalid for any other text.
+func CutEndpoint(text string) (endpoint string, address Address) {
+	text = strings.TrimRight(strings.TrimLeft(text, `"'(`), `"'),:;.`)
+
+	if u, err := url.Parse(text); err == nil && u.Scheme != "" && u.Host != "" {
+		return u.Scheme + "://" + u.Host, parseHost(u.Hostname())
+	}
+
+	endpoint, _, _ = strings.Cut(text, "/")
+	host, port, err := net.SplitHostPort(endpoint)
+	if err != nil {
+		return "", Address{}
+	}
+
+	_, err = strconv.ParseUint(port, 10, 16)
+	if mayBeName := err != nil && !strings.ContainsAny(host, ".:"); mayBeName { // such as the ClusterRole system:node
+		return "", Address{}
+	}
+
+	return endpoint, parseHost(host)
+}
+
+func parseHost(text string) Address {
 	if ip, err := netip.ParseAddr(strings.Trim(text, "[]")); err == nil {
 		return Address{ip: ip.Unmap().WithZone("")}
 	}
 
 	host := canonicalHost(text)
-	if !strings.Contains(host, ".") || len(validation.IsDNS1123Subdomain(host)) > 0 {
+	if len(validation.IsDNS1123Subdomain(host)) > 0 {
 		return Address{}
 	}
 
@@ -74,9 +105,13 @@ func (a Address) isInTraefikRule(rule string) bool {
 	return slices.ContainsFunc(strings.FieldsFunc(rule, func(r rune) bool { return r == '`' || r == '"' }), a.is)
 }
 
-// isClusterName reports whether the host is name.svc or name.pod, with any cluster domain or none. A pod's search path
-// also supplies "svc".
-func (a Address) isClusterName(name, zone string) bool {
-	isShortForm := zone == "svc" && a.host == name
-	return isShortForm || strings.HasPrefix(a.host+".", name+"."+zone+".")
+// isClusterName reports whether the host is name.namespace.zone, with any cluster domain or none. A pod's search path also
+// supplies the zone "svc", and its own namespace, which may be any.
+func (a Address) isClusterName(name, namespace, zone string) bool {
+	isShortForm := a.host == name || a.host == name+"."+namespace
+	if zone == "svc" && a.host != "" && isShortForm {
+		return true
+	}
+
+	return strings.HasPrefix(a.host+".", name+"."+namespace+"."+zone+".")
 }

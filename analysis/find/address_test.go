@@ -46,7 +46,7 @@ func TestWhatAnAddressIsToAnObject(t *testing.T) {
 }
 
 func TestNamesAndSelectorsAreNoAddresses(t *testing.T) {
-	for _, typed := range []string{"", "web", "web.", "system:node", "-l app.kubernetes.io/name=web", "web.*", "!a.b", "10.0.0.0/8"} {
+	for _, typed := range []string{"", "web", "web.", "system:node", "-l app.kubernetes.io/name=web", "web.*", "!a.b", "10.0.0.0/8", "deploy/web", "app=web:80", "system:controller:job"} {
 		if address := ParseAddress(typed); address.IsValid() {
 			t.Errorf("%q is taken for %+v", typed, address)
 		}

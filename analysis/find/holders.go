@@ -63,7 +63,7 @@ const dnsName = "DNS name"
 
 // roleIn says what the address is to an object of a resource, or returns "".
 func (a Address) roleIn(resource string, o *unstructured.Unstructured) string {
-	if resource == "services" && a.isClusterName(o.GetName()+"."+o.GetNamespace(), "svc") {
+	if resource == "services" && a.isClusterName(o.GetName(), o.GetNamespace(), "svc") {
 		return dnsName
 	}
 
@@ -98,20 +98,20 @@ func textsAt(o *unstructured.Unstructured, path string) []string {
 // roleInPod tells the pod that owns an IP address from those that share their node's, or no longer have theirs.
 func (a Address) roleInPod(pod *corev1.Pod) string {
 	hasOwnName := pod.Spec.Hostname != "" && pod.Spec.Subdomain != ""
-	if hasOwnName && a.isClusterName(pod.Spec.Hostname+"."+pod.Spec.Subdomain+"."+pod.Namespace, "svc") {
+	if hasOwnName && a.isClusterName(pod.Spec.Hostname+"."+pod.Spec.Subdomain, pod.Namespace, "svc") {
 		return dnsName
 	}
 
 	for _, own := range append(slices.Clip(pod.Status.PodIPs), corev1.PodIP{IP: pod.Status.PodIP}) {
+		isNameOfIP := a.isClusterName(dashes.Replace(own.IP), pod.Namespace, "pod")
+
 		switch {
 		case own.IP == "":
-		case a.host != "":
-			if a.isClusterName(dashes.Replace(own.IP)+"."+pod.Namespace, "pod") {
-				return dnsName
-			}
-		case !a.is(own.IP):
+		case !isNameOfIP && !a.is(own.IP):
 		case ownership.IsFinished(pod):
 			return "former pod IP"
+		case isNameOfIP:
+			return dnsName
 		case pod.Spec.HostNetwork:
 			return "hostNetwork"
 		default:

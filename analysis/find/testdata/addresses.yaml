@@ -9,14 +9,15 @@
     10.0.0.1:5432: pod IP
     10.0.0.12: ""
     "[FD00:0::1]:80": pod IP
+    db-0.db:5432: DNS name
     db-0.db.data: DNS name
     db-0.db.data.svc.cluster.local.: DNS name
     db-1.db.data.svc: ""
     10-0-0-1.data.pod.cluster.local: DNS name
     10-0-0-1.data: ""
 - resource: pods
-  object: {kind: Pod, metadata: {name: done}, status: {phase: Succeeded, podIP: 10.0.0.1}}
-  roles: {10.0.0.1: former pod IP}
+  object: {kind: Pod, metadata: {name: done, namespace: data}, status: {phase: Succeeded, podIP: 10.0.0.1}}
+  roles: {10.0.0.1: former pod IP, 10-0-0-1.data.pod: former pod IP}
 - resource: pods
   object: {kind: Pod, metadata: {name: agent}, spec: {hostNetwork: true}, status: {podIP: 192.0.2.1}}
   roles: {192.0.2.1: hostNetwork}
@@ -32,6 +33,13 @@
     192.0.2.7: load balancer
     LB.example.com: load balancer
     web.shop: DNS name
+    web:8080: DNS name
+    web:8080/cart: DNS name
+    http://web/cart: DNS name
+    '"http://user:word@web.shop.svc:8080/cart?id=1":': DNS name
+    "10.96.0.5:8080:": cluster IP
+    webs:8080: ""
+    shop:8080: ""
     http://web.shop.svc.corp.internal:8080/cart: DNS name
     web.shop.example.com: ""
     web.shop.svcs: ""

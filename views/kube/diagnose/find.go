@@ -31,7 +31,7 @@ func FindView() views.View {
 // findArg looks in all namespaces unless -n names some. "pod/web-1", as kubectl prints it, looks at one kind only.
 func findArg(env *views.Env, r *pane.Ref, typed string) error {
 	r.Namespace = pane.AllNamespaces
-	typed = strings.TrimSpace(typed)
+	typed = withBareEndpoints(typed)
 	if arg, ok := views.ParseObjectArg(typed, r.Namespace); ok {
 		if o, _, known := env.Resource(arg.Kind); known {
 			r.Object.GVR = o.GVR
@@ -47,6 +47,18 @@ func findArg(env *views.Env, r *pane.Ref, typed string) error {
 		}
 	}
 	return views.ParseScope(env, r, typed)
+}
+
+// withBareEndpoints cuts pasted URLs down, whose slashes and equals signs would be taken for a kind and a label selector.
+func withBareEndpoints(typed string) string {
+	words := strings.Fields(typed)
+	for i, word := range words {
+		if endpoint, address := find.CutEndpoint(word); address.IsValid() {
+			words[i] = endpoint
+		}
+	}
+
+	return strings.Join(words, " ")
 }
 
 func newFind(env *views.Env, r pane.Ref) (pane.Pane, error) {
