@@ -21,7 +21,7 @@ import (
 // Environment is what a container would get if it started now. A running one has the same, except where that is marked as changed.
 type Environment struct {
 	Container string
-	Others    []string   // the pod's other containers
+	Others    []string   // the pod's other containers, beginning with the next
 	Started   time.Time  // zero if the container is waiting
 	Sources   []*Source  // the pod, then ConfigMaps and Secrets in the order of their references, then Services
 	Variables []Variable // by name
@@ -133,10 +133,8 @@ func (r *resolver) selectContainer() error {
 	}
 
 	r.container, r.Container = &all[i], all[i].Name
-	for _, c := range all {
-		if c.Name != r.Container {
-			r.Others = append(r.Others, c.Name)
-		}
+	for _, c := range slices.Concat(all[i+1:], all[:i]) {
+		r.Others = append(r.Others, c.Name)
 	}
 
 	status := r.pod.Status

@@ -64,7 +64,8 @@ type Document struct {
 	beside    []string // a remark for each line, or nil
 	wasMarked bool     // changed lines had a mark when it was last looked at
 
-	gaps []coverage.Gap
+	gaps       []coverage.Gap
+	containers []string // see Page.Containers
 }
 
 // Page is the result of reading a document.
@@ -79,6 +80,8 @@ type Page struct {
 	Value   string   // the revealed value as such, if it is one of a Secret
 
 	Gaps []coverage.Gap // what the text lacks
+	// Containers are those of the pod, beginning with the one that the text is about; see [Document.NextContainer].
+	Containers []string
 }
 
 // docRead is the message with the result of a read.
@@ -96,6 +99,8 @@ type docRead struct {
 	beside  []string
 	changed map[int]bool
 	gaps    []coverage.Gap
+
+	containers []string
 }
 
 // lines is a text and its lines.
@@ -124,6 +129,8 @@ func (d *Document) Idle(in keymap.Intent) bool {
 	switch in {
 	case "text.search-next", "text.search-prev":
 		return d.search == ""
+	case NextContainerIntent:
+		return len(d.containers) < 2
 	case revealIntent:
 		return len(d.names) == 0 || d.Revealed != ""
 	}
@@ -175,8 +182,10 @@ func (d *Document) Refresh() tea.Cmd {
 	d.seq++
 	d.live.reading, d.live.at = true, d.Env.Now()
 	seq, reveal, plain, before, shows := d.seq, d.Revealed, d.plain, d.compared(), d.live.shows
+	container := d.Opened.Object.Container
 	late := func(err error) tea.Msg { return docRead{seq: seq, err: d.late(err)} }
 	return d.Env.Go(views.Job{What: "reading " + d.Opened.View, For: d, Reads: &d.reads, Late: late}, func(ctx context.Context) tea.Msg {
+		ctx = context.WithValue(ctx, containerKey{}, container)
 		p, err := d.read(context.WithValue(ctx, showsKey{}, shows), reveal)
 		if late := d.Env.Overdue(ctx); err == nil && late != nil { // the text is incomplete
 			err = d.late(late)
@@ -185,7 +194,7 @@ func (d *Document) Refresh() tea.Cmd {
 			return docRead{seq: seq, err: err}
 		}
 		r := docRead{names: p.Names, value: p.Value, at: p.At, lines: lines{text: p.Text, each: d.split(p.Text)}, seq: seq, reveal: reveal, version: p.Version, beside: p.Beside}
-		r.gaps = p.Gaps
+		r.gaps, r.containers = p.Gaps, p.Containers
 		if d.isDiff {
 			r.lines.diff = text.PaintDiff(r.lines.each, d.paint)
 		}
@@ -245,7 +254,7 @@ func (d *Document) Update(msg any) tea.Cmd {
 		return nil
 	}
 	d.live.version, d.beside = r.version, r.beside
-	d.gaps = r.gaps
+	d.gaps, d.containers = r.gaps, r.containers
 	d.live.mark(r.changed, d.plain, d.marked(), d.Env.Now())
 	d.At, d.names, d.revisions, d.value = d.Env.Now(), r.names, r.at, r.value
 	var gone tea.Cmd

@@ -33,7 +33,7 @@ type Describer func(ctx context.Context, answers http.RoundTripper, resource sch
 
 func DescribeView(describe Describer) views.View {
 	return views.View{Name: "describe", Object: true, OfObject: views.ShowObject("describe"),
-		Keys: []views.Key{editKey(), includeSecretsKey()}, Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Needs: views.Objects, Open: describe.open}
+		Keys: []views.Key{editKey(), includeSecretsKey(), nextContainerKey()}, Over: []keymap.Scope{keymap.Text, keymap.Scroll}, Needs: views.Objects, Open: describe.open}
 }
 
 func (describe Describer) open(env *views.Env, r pane.Ref) (pane.Pane, error) {

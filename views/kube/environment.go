@@ -20,6 +20,8 @@ import (
 const (
 	environmentMode = "environment" // of the describe view
 	secretsPart     = "secrets"
+
+	onlyInEnvironment = "this applies to an environment: press $ on a pod or a container"
 )
 
 func environmentKey() views.Key {
@@ -32,12 +34,22 @@ func includeSecretsKey() views.Key {
 	return views.NewKey("describe.secrets", "s", "include Secrets in an environment", func(d *document.Document) tea.Cmd {
 		switch {
 		case d.Opened.Mode != environmentMode:
-			return views.Toast("this applies to an environment: press $ on a pod or a container", false)
+			return views.Toast(onlyInEnvironment, false)
 		case d.Env.Cluster.ReadOnly():
 			return views.Toast("an environment's Secrets are not read in read-only mode", true)
 		}
 		return d.Toggle(secretsPart)
 	}).Unmasking()
+}
+
+// nextContainerKey is the key that goes through the containers in a log.
+func nextContainerKey() views.Key {
+	return views.NewKey(document.NextContainerIntent, "a", "next container", func(d *document.Document) tea.Cmd {
+		if d.Opened.Mode != environmentMode {
+			return views.Toast(onlyInEnvironment, false)
+		}
+		return d.NextContainer()
+	}).Hinted()
 }
 
 // newEnvironment shows the environment variables of a container.
@@ -49,7 +61,7 @@ func newEnvironment(env *views.Env, r pane.Ref) *document.Document {
 			return document.Page{}, err
 		}
 
-		options := environ.Options{Container: r.Object.Container, ReadSecrets: document.Shows(ctx, secretsPart)}
+		options := environ.Options{Container: document.Container(ctx), ReadSecrets: document.Shows(ctx, secretsPart)}
 		resolved, err := environ.Resolve(ctx, env.Hub, pod, options)
 		if err != nil {
 			return document.Page{}, err
@@ -59,7 +71,8 @@ func newEnvironment(env *views.Env, r pane.Ref) *document.Document {
 		if env.Cluster.ReadOnly() {
 			skipped = "not read in read-only mode"
 		}
-		return document.Page{Text: resolved.Text(env.AsOf(), skipped), Gaps: ledger.Gaps()}, nil
+		containers := append([]string{resolved.Container}, resolved.Others...)
+		return document.Page{Text: resolved.Text(env.AsOf(), skipped), Gaps: ledger.Gaps(), Containers: containers}, nil
 	})
 	d.Name = environmentMode
 

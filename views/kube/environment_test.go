@@ -31,3 +31,19 @@ func TestEnvironmentReadsSecretsOnRequestUnlessReadOnly(t *testing.T) {
 		testviews.MustSay(t, testviews.Frame(d, 80, 24), want...)
 	}
 }
+
+func TestEnvironmentGoesThroughTheContainers(t *testing.T) {
+	env := testenv.OfObjects(t, false, map[string]string{
+		"/api/v1/namespaces/shop/pods/web": `{"apiVersion":"v1","kind":"Pod",
+			"metadata":{"name":"web","namespace":"shop","annotations":{"kubectl.kubernetes.io/default-container":"app"}},
+			"spec":{"enableServiceLinks":false,"containers":[{"name":"proxy"},{"name":"app"}],"initContainers":[{"name":"migrate"}]}}`,
+	})
+	d := newEnvironment(env, pane.Ref{Mode: environmentMode, Object: pane.Object{GVR: kinds.Pods(), Kind: "Pod", Namespace: "shop", Name: "web"}})
+	t.Cleanup(d.Close)
+	testviews.CarryOut(d.Start())
+
+	for _, container := range []string{"app", "migrate", "proxy", "app"} {
+		testviews.MustSay(t, testviews.Frame(d, 80, 24), "# Container "+container+" ")
+		testviews.CarryOut(nextContainerKey().Do(env, d))
+	}
+}
