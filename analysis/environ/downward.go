@@ -26,8 +26,11 @@ func (r *resolver) podField(path string) Variable {
 			return unknown(r.podSource, err.Error())
 		}
 	}
-	if isAssigned && value == "" {
+	if isAssigned && value == "" && path != "spec.serviceAccountName" { // a static pod has none
 		v.Unknown, v.Notes = true, []string{"not assigned yet"}
+		if !r.Started.IsZero() {
+			v.Notes = []string{"not in the pod's status"}
+		}
 		return v
 	}
 

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -143,7 +144,7 @@ func (r *resolver) selectContainer() error {
 		case s.Name != r.Container:
 		case s.State.Running != nil:
 			r.Started = s.State.Running.StartedAt.Time
-		case s.State.Terminated != nil:
+		case s.State.Terminated != nil && s.State.Terminated.StartedAt.Unix() > 0: // after a StartError, it is the epoch
 			r.Started = s.State.Terminated.StartedAt.Time
 		}
 	}
@@ -167,11 +168,25 @@ func (r *resolver) declare(v Variable) {
 	if v.Unknown && v.Masked == "" {
 		v.Masked = unknownValue
 	}
-	if v.Masked != unknownValue {
-		v.Masked = maskAs(v.Name, v.Masked)
+
+	masked := maskAs(v.Name, v.Masked)
+	isAllMaskedNow := masked != v.Masked && mask.AllMasked(masked)
+	hidesUnknown := strings.Count(masked, unknownValue) < strings.Count(v.Masked, unknownValue)
+	if isAllMaskedNow || hidesUnknown { // the new mask has the length of what was shown, not that of the value
+		masked = v.wholeMask()
 	}
 
+	v.Masked = masked
 	r.declared[v.Name] = v
+}
+
+// wholeMask returns what stands for the whole value.
+func (v Variable) wholeMask() string {
+	if v.Unknown || mask.Marked(v.Value) { // a dump has masked a part of it
+		return unknownValue
+	}
+
+	return new(mask.Options).Mark(v.Value)
 }
 
 // maskAs masks a value as in the YAML of a pod that has it under a name.
@@ -189,7 +204,7 @@ func maskAs(name, value string) string {
 func (r *resolver) resolve(ctx context.Context, declaration corev1.EnvVar) (v Variable, isSet bool) {
 	switch from := declaration.ValueFrom; {
 	case declaration.Value != "" || from == nil:
-		return r.expand(declaration.Value), true
+		return r.resolveLiteral(declaration.Name, declaration.Value), true
 	case from.FieldRef != nil:
 		return r.podField(from.FieldRef.FieldPath), true
 	case from.ResourceFieldRef != nil:

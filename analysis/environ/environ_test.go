@@ -1,6 +1,7 @@
 package environ
 
 import (
+	"cmp"
 	"os"
 	"slices"
 	"strings"
@@ -22,11 +23,15 @@ func TestEnvironment(t *testing.T) {
 
 	for name, c := range map[string]struct {
 		Options
+		namespace string // shop if empty
 		forbidden string
 	}{
 		"without-secrets":      {},
 		"with-secrets":         {Options: Options{ReadSecrets: true}},
 		"waiting":              {Options: Options{Container: "waiting"}},
+		"mixed":                {Options: Options{Container: "mixed"}, namespace: "corners"},
+		"mixed-with-secrets":   {Options: Options{Container: "mixed", ReadSecrets: true}, namespace: "corners"},
+		"start-error":          {Options: Options{Container: "start-error"}, namespace: "corners"},
 		"forbidden-secrets":    {Options: Options{ReadSecrets: true}, forbidden: "secrets"},
 		"forbidden-configmaps": {forbidden: "configmaps"},
 		"forbidden-services":   {forbidden: "services"},
@@ -37,7 +42,7 @@ func TestEnvironment(t *testing.T) {
 			hub := watchers.NewHubOf(testviews.Group(t), origin, watchers.Options{})
 			t.Cleanup(hub.Close)
 
-			pod, err := hub.Object(t.Context(), kinds.Pods(), "shop", "web")
+			pod, err := hub.Object(t.Context(), kinds.Pods(), cmp.Or(c.namespace, "shop"), "web")
 			if err != nil {
 				t.Fatal(err)
 			}

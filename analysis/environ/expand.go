@@ -12,6 +12,22 @@ var reference = regexp.MustCompile(`\$\$|\$\([^)]*\)`)
 // maxNotes limits the notes that a variable takes over from those which it expands.
 const maxNotes = 3
 
+// resolveLiteral masks a value before it is expanded: afterwards, a mask or <unknown> in it may keep a pattern from matching.
+func (r *resolver) resolveLiteral(name, literal string) Variable {
+	v := r.expand(literal)
+	masked := maskAs(name, literal)
+
+	switch {
+	case masked == literal:
+	case slices.Equal(reference.FindAllString(masked, -1), reference.FindAllString(literal, -1)):
+		v.Masked = r.expand(masked).Masked
+	default: // what looks like a reference may be a part of the password, and the mask has the length before the expansion
+		v.Masked, v.Origin, v.Notes = v.wholeMask(), "", nil
+	}
+
+	return v
+}
+
 // expand replaces each $(NAME) in a literal value with an earlier variable or a service link. Any other stays as it is.
 func (r *resolver) expand(literal string) Variable {
 	v := Variable{Source: r.podSource}

@@ -3,6 +3,7 @@ package environ
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net"
 	"strconv"
 	"strings"
@@ -73,6 +74,11 @@ func (r *resolver) linkService(o *unstructured.Unstructured) []*Source {
 	}
 	if ip := service.Spec.ClusterIP; ip == "" || ip == corev1.ClusterIPNone {
 		return nil
+	}
+
+	// The kubelet has one Service for a name, so the namespace's own replaces all variables of the API server's.
+	if s.Name == apiService {
+		maps.DeleteFunc(r.links, func(_ string, link Variable) bool { return link.Source.Name == apiService })
 	}
 
 	s.setObject(o)

@@ -9,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/utils/ptr"
 
 	"fathom/internal/diff/changes"
@@ -44,6 +45,8 @@ type Source struct {
 	writes   []changes.Entry
 	isFixed  bool     // it is immutable
 	prefixes []string // under which envFrom imports its keys, if these are unknown
+
+	overriders []string // of a Service: the unread sources that may set the same names
 }
 
 // String returns the kind and the name.
@@ -142,14 +145,23 @@ func (r *resolver) importSource(ctx context.Context, from corev1.EnvFromSource) 
 
 // addUnlisted notes that a source may define any variable with a prefix, and so override the earlier ones.
 func (r *resolver) addUnlisted(s *Source, prefix string) {
-	hasPrefix := func(name string) bool { return strings.HasPrefix(name, prefix) }
-	r.unlisted = append(r.unlisted, unlistedSource{s, hasPrefix})
+	mayDefine := func(name string) bool {
+		key, hasPrefix := strings.CutPrefix(name, prefix)
+		return hasPrefix && len(validation.IsConfigMapKey(key)) == 0 // a shell's $(date +%s) is no key
+	}
+	r.unlisted = append(r.unlisted, unlistedSource{s, mayDefine})
 	s.prefixes = append(s.prefixes, prefix)
 
 	for name, v := range r.declared {
-		if hasPrefix(name) {
+		if mayDefine(name) {
 			v.Notes = append(v.Notes, overrideNote(s, name))
 			r.declared[name] = v
+		}
+	}
+
+	for name, link := range r.links {
+		if mayDefine(name) && !slices.Contains(link.Source.overriders, s.String()) {
+			link.Source.overriders = append(link.Source.overriders, s.String())
 		}
 	}
 }
@@ -163,6 +175,9 @@ func (r *resolver) referencedKey(s *Source, key, name string, optional *bool) (v
 		v = r.valueOfKey(s, key)
 	case s.State == Skipped || s.State == Unreadable:
 		v = unknown(s)
+		if !isRequired {
+			v.Notes = []string{"optional: may not be set"}
+		}
 	case !isRequired:
 		return Variable{}, false
 	default:

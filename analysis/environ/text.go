@@ -25,8 +25,9 @@ func (e Environment) Text(now time.Time, skipped string) string {
 
 	for _, s := range e.Sources {
 		heading := s.String() + ":"
-		if remark := e.remarkOn(s, skipped); remark != "" {
-			heading += "  # " + remark
+		remarks := slices.DeleteFunc([]string{e.remarkOn(s, skipped), s.overrideRemark()}, func(r string) bool { return r == "" })
+		if len(remarks) > 0 {
+			heading += "  # " + strings.Join(remarks, "; ")
 		} else if len(bySource[s]) == 0 {
 			continue
 		}
@@ -79,6 +80,13 @@ func (e Environment) remarkOn(s *Source, skipped string) string {
 		return "changes are unknown: no managedFields"
 	}
 	return ""
+}
+
+func (s *Source) overrideRemark() string {
+	if len(s.overriders) == 0 {
+		return ""
+	}
+	return "unless " + strings.Join(s.overriders, " or ") + " sets the same names"
 }
 
 func (v Variable) line() string {

@@ -81,3 +81,37 @@ apiVersion: v1
 kind: Node
 metadata: {name: worker}
 status: {allocatable: {memory: 2Gi}}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: web, namespace: corners}
+spec:
+  containers:
+  - name: mixed
+    envFrom:
+    - secretRef: {name: db}
+    env:
+    - {name: WHO, valueFrom: {secretKeyRef: {name: db, key: user}}}
+    - {name: MAYBE, valueFrom: {secretKeyRef: {name: db, key: nosuch, optional: true}}}
+    - {name: DSN, value: "postgres://$(WHO):a-canary@db/shop"}
+    - {name: COPY, value: "$(DSN)"}
+    - {name: LONGER_PASSWORD, value: "abc$(WHO)"}
+    - {name: TWICE_PASSWORD, value: "$(WHO)$(WHO)"}
+    - {name: ODD_PASSWORD, value: "x$(b-canary)y"}
+    - {name: SCRIPT, value: "echo $(date +%s)"}
+  - name: start-error
+    env:
+    - {name: ACCOUNT, valueFrom: {fieldRef: {fieldPath: spec.serviceAccountName}}}
+status:
+  containerStatuses:
+  - {name: start-error, state: {terminated: {reason: StartError, exitCode: 128, startedAt: "1970-01-01T00:00:00Z"}}}
+---
+apiVersion: v1
+kind: Secret
+metadata: {name: db, namespace: corners}
+data: {user: c2hvcA==}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: kubernetes, namespace: corners}
+spec: {clusterIP: 10.96.0.2, ports: [{port: 80}]}
