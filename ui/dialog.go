@@ -198,7 +198,11 @@ func (m *Model) outcome(d *dialog, outs []actions.Outcome) {
 	hidden := m.overlay != overlay(d)
 	if !d.stays() {
 		m.close(d)
-		m.Say(m.withContextName(outcomeToast(outs), d.from))
+		toast := outcomeToast(outs)
+		if d.c.Afterwards != "" && !toast.Bad {
+			toast.Text = safe.Sprintf("%s (%s)", toast.Text, safe.String(d.c.Afterwards))
+		}
+		m.Say(m.withContextName(toast, d.from))
 		return
 	}
 	if hidden && m.overlay == nil && m.prompt == nil {

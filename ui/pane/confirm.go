@@ -70,6 +70,8 @@ type Question struct {
 	Left func(typing bool) tea.Cmd
 	// Again opens the editor with the user's text again, if the action was refused. It may be nil.
 	Again func() tea.Cmd
+	// Afterwards is added to the message that reports success, to say what to press next. It may be empty.
+	Afterwards string
 }
 
 // Destination is the cluster that an action changes.

@@ -39,6 +39,7 @@ type Resource struct {
 	kubelets *diagnosis.Kubelets
 	// discovered is the discovery whose version of the resource it shows. It is nil for a kind with typed rows.
 	discovered *cluster.Resources
+	triggered  triggeredJob
 }
 
 // NewResource returns the pane of a kind. listed means that it has no typed rows, so that its columns come with the first snapshot.
@@ -278,6 +279,11 @@ func (p *Resource) enter(r feed.Row) tea.Cmd {
 	}
 	if p.kind.Kind == "Namespace" {
 		return views.Send(pane.NamespaceMsg{Namespace: r.GetName(), View: "pods"})
+	}
+	if r.ID() == p.triggered.cronJobUID {
+		jobs, _ := p.kind.Down(r)
+		jobs.Select = p.triggered.job
+		return views.Open(jobs)
 	}
 	return GoDown(p.Env, p.kind, ObjectOf(p.kind.Resource, r), r)
 }

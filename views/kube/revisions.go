@@ -12,13 +12,9 @@ import (
 	"time"
 
 	tea "charm.land/bubbletea/v2"
-	batchv1 "k8s.io/api/batch/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/util/rand"
 
 	"fathom/actions"
 	kubeactions "fathom/actions/kube"
-	"fathom/actions/registry"
 	rollouts "fathom/analysis/revisions"
 	"fathom/internal/diff/changes"
 	"fathom/internal/diff/edits"
@@ -194,40 +190,4 @@ func newRevision(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		diff := edits.Between(masked(rollouts.PodTemplate(now.Object)), masked(rows[i].(*revisionRow).Template))
 		return document.Page{Text: fmt.Sprintf("Rolling back to revision %d would change:\n", r.Object.Revision) + activity.EditLines(diff)}, nil
 	}), nil
-}
-
-// runNowKey starts a job of a CronJob at once, as kubectl create job --from does.
-func runNowKey() views.Key {
-	return views.ObjectKey("cronjobs.trigger", "t", "run now", func(env *views.Env, o pane.Object) tea.Cmd {
-		return createFrom(env, o, "cronjobs.trigger", kubeactions.JobOf)
-	}).Hinted().Writing()
-}
-
-// runAgainKey starts a copy of a job.
-func runAgainKey() views.Key {
-	return views.ObjectKey("jobs.again", "r", "run again", func(env *views.Env, o pane.Object) tea.Cmd {
-		return createFrom(env, o, "jobs.again", func(was *unstructured.Unstructured) *unstructured.Unstructured {
-			forCopy(was)
-			unstructured.RemoveNestedField(was.Object, "metadata", "annotations", batchv1.CronJobScheduledTimestampAnnotation)
-			return was
-		})
-	}).Hinted().Writing()
-}
-
-// createFrom asks whether to create a job that is made from an object, under a name of its own. id is that of the action.
-func createFrom(env *views.Env, o pane.Object, id string, make func(*unstructured.Unstructured) *unstructured.Unstructured) tea.Cmd {
-	return WithFetched(env, o, func(from *unstructured.Unstructured) tea.Msg {
-		job := make(from)
-		job.SetAPIVersion("batch/v1")
-		job.SetKind("Job")
-		job.SetNamespace(o.Namespace)
-		job.SetName(strings.TrimRight(o.Name[:min(len(o.Name), 52)], "-.") + "-" + rand.String(5))
-		manifest, err := json.Marshal(job.Object)
-		if err != nil {
-			return views.Failed(err)
-		}
-		a, _ := registry.Lookup(id)
-		input := string(manifest)
-		return pane.ActMsg{Action: a, Input: &input, Targets: []actions.Target{{Kind: "Job", Group: "batch", Version: "v1", Resource: "jobs", Namespace: o.Namespace, Name: job.GetName()}}}
-	})
 }
