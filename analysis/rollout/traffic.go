@@ -130,8 +130,12 @@ func (t *tracker) isNew(ctx context.Context, f *diagnosis.Fault) bool {
 		release = t.revision.written.Add(-sameRelease)
 	}
 
+	// The first look misses an old fault if a read has failed then, or was still on its way.
+	beganBefore := !f.Since.IsZero() && f.Since.Before(release) && f.Reason.Outlook != diagnosis.Definite
+	hasAppeared := !t.traffic.atFirst.Has(f.ID()+f.Cause) && !beganBefore
+
 	switch {
-	case !t.traffic.atFirst.Has(f.ID() + f.Cause), f.Created.After(release):
+	case hasAppeared, f.Created.After(release):
 		return true
 	case f.Reason.Outlook != diagnosis.Definite: // a release rewrites the labels of all its objects, which breaks none
 		return false
