@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -44,13 +45,25 @@ func crash(p *kinds.PodRow, events podEvents) *rules.Reason {
 	events = events.ofContainer(p.Container)
 
 	why := whoEnded(p, events)
-	if e := events.latest("BackOff", ""); e != nil { // between two crashes, the pod is ready
-		why.Since = rules.Earlier(e.First, p.Since)
+	if first := events.firstBackOff(); !first.IsZero() { // between two crashes, the pod is ready
+		why.Since = rules.Earlier(first, p.Since)
 	} else if hasAlwaysCrashed(p) {
 		why.Since = p.Created
 	}
 
 	return why
+}
+
+// firstBackOff returns when the latest run of restarts began, or zero. A kubelet that was restarted continues it in a new event.
+func (events podEvents) firstBackOff() time.Time {
+	restarts := slices.DeleteFunc(slices.Clone(events), func(e *kinds.EventRow) bool { return strings.HasPrefix(e.Message, "Back-off pulling") })
+
+	latest := restarts.latest("BackOff", "")
+	if latest == nil {
+		return time.Time{}
+	}
+
+	return rules.FirstSign(restarts, latest)
 }
 
 // hasAlwaysCrashed reports whether a pod's restarts leave no room for a healthy run. The kubelet waits five minutes at
