@@ -16,6 +16,12 @@ func Anonymous(o *unstructured.Unstructured) []byte {
 	asked.SetGenerateName("")
 	asked.SetNamespace("")
 
+	// Where they run is often the only difference between replicas.
+	if node, isPlaced, _ := unstructured.NestedString(o.Object, "spec", "nodeName"); isPlaced && o.GetKind() == "Pod" {
+		_ = unstructured.SetNestedField(asked.Object, node, "spec", "nodeName") // spec is a map
+		asked.SetLabels(o.GetLabels())
+	}
+
 	// These repeat the name, or are hashes of what is compared anyway.
 	for _, label := range []string{"kubernetes.io/metadata.name", appsv1.DefaultDeploymentUniqueLabelKey, appsv1.ControllerRevisionHashLabelKey} {
 		unstructured.RemoveNestedField(asked.Object, "metadata", "labels", label)

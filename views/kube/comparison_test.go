@@ -24,6 +24,7 @@ func TestTwoMarkedObjectsAreCompared(t *testing.T) {
 		"deployments": {"--- Deployment prod/web", "+++ Deployment staging/web", "web:1", "web:2", "!revision", "!generation", "!readyReplicas", "!namespace:", "!uid"},
 		"secrets":     {"-  word: <masked", "+  word: <masked", "changed", "!-  user", "!Y2FuYXJ5", "!canary"},
 		"services":    {"No differences."},
+		"pods":        {"-  nodeName: worker-a", "+  nodeName: worker-b", "zone: east"},
 	} {
 		t.Run(view, func(t *testing.T) {
 			env := testenv.OfOrigin(t, testorigin.New().PutYAML(t, string(objects)))

@@ -41,3 +41,7 @@ apiVersion: v1
 kind: Service
 metadata: {name: b, namespace: staging}
 spec: {clusterIP: 10.96.0.8, clusterIPs: [10.96.0.8], ports: [{port: 80}]}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: web, namespace: prod, labels: {topology.kubernetes.io/zone: west}}, spec: {nodeName: worker-a}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: web, namespace: staging, labels: {topology.kubernetes.io/zone: east}}, spec: {nodeName: worker-b}}
