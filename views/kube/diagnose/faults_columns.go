@@ -96,7 +96,7 @@ func faultObjectColumn(selection string, isTree func() bool) list.Column {
 	})
 	column.Unsearched = true
 
-	return column.WithWidth(28).WithMin(24).WithMax(48).WithPriority(0).Names().OnScreen().Twice()
+	return column.WithWidth(28).WithMin(24).WithMax(48).WithPriority(0).KindsAndNames().OnScreen().Twice()
 }
 
 func summaryColumn(env *views.Env) list.Column {
