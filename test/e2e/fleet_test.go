@@ -89,7 +89,7 @@ func (x *twins) writes() map[string]int {
 }
 
 var (
-	namedCluster = regexp.MustCompile(`│ cluster ([\w-]+)`)
+	namedCluster = regexp.MustCompile(`─ ([\w-]+) ─╮`) // in the dialog's border
 	askedPhrase  = regexp.MustCompile(`Type (\S+) to continue`)
 )
 

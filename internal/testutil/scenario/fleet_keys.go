@@ -32,7 +32,7 @@ var mergedActions = []struct{ view, title, key string }{
 }
 
 var (
-	confirmedCluster = regexp.MustCompile(`│ cluster ([\w-]+)`)
+	confirmedCluster = regexp.MustCompile(`─ ([\w-]+) ─╮`) // in the dialog's border
 	confirmingPhrase = regexp.MustCompile(`Type (\S+) to `)
 )
 
@@ -177,4 +177,4 @@ func (m *fleetMasher) confirm(context, phrase string) {
 }
 
 // isAsking reads the dialog's hint, because the prompt disappears for a moment when the forecast has a new finding.
-func isAsking(s *pty.Screen) bool { return s.Contains("Esc: cancel") || s.Contains("│ Esc cancels") }
+func isAsking(s *pty.Screen) bool { return s.Contains("Esc: cancel") || s.Contains("─ Esc cancels") }
