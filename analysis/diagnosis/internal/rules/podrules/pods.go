@@ -192,7 +192,7 @@ func describeContainer(p *kinds.PodRow, name string) string {
 // notReady explains why a running pod gets no requests.
 func notReady(p *kinds.PodRow, events podEvents) *rules.Reason {
 	if p.Message == kinds.NotConfirmed {
-		return &rules.Reason{Cause: "not ready", Why: "Node " + p.Node + " is down or was recently: its kubelet has not reported the pod as ready since."}
+		return &rules.Reason{Cause: "not ready", Why: "The pod has not been ready since node " + p.Node + " became NotReady."}
 	}
 	if p.GatesReady < p.Gates && p.ReadyCount == p.ContainerCount {
 		var gates []string

@@ -97,7 +97,7 @@ func (p *claimPass) describeUsage(claim *kinds.Meta, capacity int64) finding.Fin
 		p.facts.RerunAt(now.Add(time.Minute)) // the fact says how old it is
 		return finding.Finding{Fact: usedPart(usage, capacity, now)}
 	case store.IsForbidden():
-		return finding.Finding{Cause: UsageUnknown, Fact: "usage forbidden", Why: kubelet.Denied}
+		return finding.Finding{Cause: UsageUnknown, Fact: "not measured (forbidden)", Why: kubelet.Denied}
 	default:
 		return finding.Finding{Cause: UsageUnknown, Why: notMeasured}
 	}

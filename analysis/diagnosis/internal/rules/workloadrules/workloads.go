@@ -157,7 +157,7 @@ func byPods(j *rules.Index, w *kinds.WorkloadRow, pods []*kinds.PodRow, now time
 		why = why.ApartFromNode()
 	}
 	if nodes := silentNodes(g.pods); len(nodes) > 1 && g.pods[0].Message == kinds.NotConfirmed {
-		why.Why = "Nodes " + figure.Some(nodes, 3) + " are down or were recently: their kubelets have not reported the pods as ready since."
+		why.Why = "The pods have not been ready since nodes " + figure.Some(nodes, 3) + " became NotReady."
 	}
 	if w.AtStrength() && why.Cause == rules.NodeLost && g.pods[0].Class == kinds.PodTerminating {
 		why.Why = "Node " + g.pods[0].Node + " is down, and an old pod is stuck on it. All current pods are ready."
