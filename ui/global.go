@@ -46,7 +46,7 @@ func globalKeys() []globalKey {
 		{helpIntent, "?", "help", (*Model).help},
 		{previewIntent, "P", "preview", only((*Model).turnPreview)},
 		{"global.back", "esc", "clear the filter or marks, or go back", (*Model).escape},
-		{"global.quit", "q ctrl+c", "go back; quit from the first view, or with ctrl+c", (*Model).leave},
+		{"global.quit", "q ctrl+c", "go back, or quit; ctrl+c always quits", (*Model).leave},
 		{"global.history-back", "[", "back in view history", func(m *Model) tea.Cmd { return m.replay(-1) }},
 		{"global.history-forward", "]", "forward in view history", func(m *Model) tea.Cmd { return m.replay(+1) }},
 		{"global.last-view", "-", "switch to the last view", (*Model).lastView},
