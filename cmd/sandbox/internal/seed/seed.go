@@ -95,7 +95,18 @@ func (s *Sample) Run(ctx context.Context, config *rest.Config) error {
 			return err
 		}
 	}
-	return nil
+	return s.uploaderRuns(ctx)
+}
+
+// uploaderRuns waits for the pod of the demo's full volume, whose usage is unknown until then.
+func (s *Sample) uploaderRuns(ctx context.Context) error {
+	return keepTrying(ctx, "wait for pod batch/uploader to run", func(ctx context.Context) error {
+		pod, err := s.client.CoreV1().Pods("batch").Get(ctx, "uploader", metav1.GetOptions{})
+		if err == nil && pod.Status.Phase != corev1.PodRunning {
+			return fmt.Errorf("it is %s", pod.Status.Phase)
+		}
+		return err
+	})
 }
 
 // settled waits until every pod that can run does.
