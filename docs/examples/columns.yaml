@@ -1,0 +1,5 @@
+views:
+  deploy:
+    columns:
+      - READY
+      - IMAGE: .spec.template.spec.containers[*].image
