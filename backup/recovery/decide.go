@@ -10,7 +10,6 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"fathom/analysis/outage"
-	"fathom/backup/snapfile"
 	"fathom/cluster"
 	"fathom/internal/finding"
 	"fathom/watchers/host"
@@ -134,7 +133,7 @@ func (s *survey) ownFailure() *outage.Cause {
 	if own := s.Local(); own != nil && own.Answers || s.Has(outage.NoQuorum) != nil {
 		return nil
 	}
-	if own := s.ownSource(); errors.Is(own.rejected, snapfile.ErrDamaged) || errors.Is(own.rejected, snapfile.ErrNotSnapshot) {
+	if isCorrupt(s.ownSource().rejected) {
 		return &outage.Cause{Finding: finding.Finding{Cause: outage.DataDamaged, Why: "etcd is not responding, and its database is corrupt."}}
 	}
 	if s.request.PreferSnapshot {

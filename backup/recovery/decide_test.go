@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"fathom/analysis/outage"
+	"fathom/backup/snapfile"
 	"fathom/internal/finding"
 	"fathom/watchers/host"
 )
@@ -153,6 +154,8 @@ func (c sourceCase) source() *source {
 	switch {
 	case is("damaged"):
 		s.rejected = errors.New("damaged")
+	case is("truncated"):
+		s.rejected = snapfile.ErrCut
 	case is("unread"):
 		s.unread = errors.New("no room for a copy")
 	case is("forbidden"):

@@ -203,10 +203,11 @@ func (n Node) examineSource(ctx context.Context, e *host.Evidence, kind sourceKi
 
 // provesUnusable tells a bad file from a failure to read a file that may be good.
 func provesUnusable(err error) bool {
-	proofs := []error{
-		snapfile.ErrNotSnapshot, snapfile.ErrDamaged, snapfile.ErrCut, snapfile.ErrSum, snapfile.ErrArchive,
-		stored.ErrNoCluster, errSourceMissing,
-	}
+	return isCorrupt(err) || errors.Is(err, stored.ErrNoCluster) || errors.Is(err, errSourceMissing)
+}
+
+func isCorrupt(err error) bool {
+	proofs := []error{snapfile.ErrNotSnapshot, snapfile.ErrDamaged, snapfile.ErrCut, snapfile.ErrSum, snapfile.ErrArchive}
 
 	return slices.ContainsFunc(proofs, func(proof error) bool { return errors.Is(err, proof) })
 }

@@ -237,6 +237,11 @@ an unknown exit:
   cause: exits
   sources: [{path: s.db}]
   refusal: no recovery plan was created
+an unknown exit, with a truncated database:
+  cause: exits
+  wal: [a]
+  sources: [{path: s.db, age: 60}, {path: own, is: truncated}]
+  want: {way: restore, source: s.db, bump: 1000000000}
 an unknown exit, with a named file:
   cause: exits
   sources: [{path: s.db, is: named, age: 60}, {path: own, members: [a]}]
