@@ -1,11 +1,13 @@
 package outage
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"fathom/cluster/discover"
+	"fathom/internal/finding"
 	"fathom/watchers/host"
 )
 
@@ -273,5 +275,16 @@ func TestInvalidConfigIsNamed(t *testing.T) {
 func TestUnknownTimeHasNoAge(t *testing.T) {
 	if got := Explain(recorded(t, "healthy")).ago(time.Time{}); got != "at an unknown time" {
 		t.Error(got)
+	}
+}
+
+func TestComponentWithAnInvalidManifestIsOnThisNode(t *testing.T) {
+	e := recorded(t, "bad-yaml")
+	e.Pods = nil // as after a reboot
+
+	parts := Explain(e).Parts
+	i := slices.IndexFunc(parts, func(p Part) bool { return p.Facts == "its manifest is invalid" })
+	if i < 0 || parts[i].Health != finding.Down {
+		t.Errorf("%+v", parts)
 	}
 }

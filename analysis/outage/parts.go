@@ -135,6 +135,8 @@ func (r *Report) component(c string) (finding.Health, []string) {
 		return finding.Unknown, []string{"embedded in " + r.Distribution + "; no separate manifest or log"}
 	case r.Unknown[host.OfManifests] != "":
 		return finding.Unknown, []string{"manifest not read"}
+	case r.Manifest(c) == nil && len(runs) == 0 && slices.ContainsFunc(r.Files, func(m host.Manifest) bool { return m.Component == c }):
+		return finding.Down, []string{"its manifest is invalid"}
 	case r.Manifest(c) == nil && len(runs) == 0:
 		return finding.Resting, []string{"not on this node"}
 	case len(runs) > 0 && runs[0].Running:
