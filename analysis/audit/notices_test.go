@@ -3,6 +3,8 @@ package audit
 import (
 	"slices"
 	"testing"
+
+	rbacv1 "k8s.io/api/rbac/v1"
 )
 
 func TestRetiredNginxIsANoticeAndNoFinding(t *testing.T) {
@@ -27,5 +29,11 @@ func TestRetiredNginxIsANoticeAndNoFinding(t *testing.T) {
 		if check.Status == Fail {
 			t.Errorf("%s fails", check.ID)
 		}
+	}
+}
+
+func TestTheRoleAllowsWhatNoticesRead(t *testing.T) {
+	if !slices.ContainsFunc(Role(false).Rules, func(r rbacv1.PolicyRule) bool { return slices.Contains(r.Resources, "ingressclasses") }) {
+		t.Error("the role does not allow listing IngressClasses")
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	networkingv1 "k8s.io/api/networking/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -87,6 +88,7 @@ const RoleWarning = "This role can read every Secret and, through nodes/proxy, r
 func Role(full bool) *rbacv1.ClusterRole {
 	byGroup := map[string][]string{netpol.Group: slices.Collect(maps.Keys(netpol.ClusterWide))}
 	listed := slices.Concat(netpol.Others, slices.Collect(maps.Keys(removedAfter(oldestForRole))))
+	listed = append(listed, networkingv1.Resource("ingressclasses")) // for a notice, so no check declares them
 	for p, r := range resources {
 		if full || p != secrets {
 			listed = append(listed, r.GVR.GroupResource())
