@@ -53,6 +53,9 @@ func validate(live, after *unstructured.Unstructured) error {
 		validation.ValidateAnnotations(after.GetAnnotations(), meta.Child("annotations")),
 		validateSpec(after),
 	)
+	if replicas, _, _ := unstructured.NestedInt64(after.Object, "spec", "replicas"); after.GroupVersionKind().Group == "apps" {
+		errs = append(errs, validation.ValidateNonnegativeField(replicas, field.NewPath("spec", "replicas"))...)
+	}
 	if live != nil {
 		errs = append(errs, validateUpdate(live, after)...)
 	}

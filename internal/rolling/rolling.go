@@ -56,22 +56,22 @@ func (w *Workload) Recreates() bool { return w.Strategy().Type == "Recreate" }
 func (w *Workload) IsHeld() bool { return w.Spec.Paused || w.Strategy().Type == "OnDelete" }
 
 // FirstUpdated returns the lowest ordinal that a StatefulSet updates. Its partition counts from its first ordinal.
-func (w *Workload) FirstUpdated() int { return int(w.Spec.Ordinals.Start) + w.partition() }
+func (w *Workload) FirstUpdated() int { return max(0, int(w.Spec.Ordinals.Start)) + w.partition() }
 
-func (w *Workload) partition() int { return w.Strategy().RollingUpdate.Partition }
+func (w *Workload) partition() int { return max(0, w.Strategy().RollingUpdate.Partition) }
 
 // HasOutdatedPods goes by the status.
 func (w *Workload) HasOutdatedPods() bool {
 	return w.Status.UpdatedReplicas < w.Status.Replicas || w.Status.UpdatedNumberScheduled < w.Status.DesiredNumberScheduled
 }
 
-// Desired returns how many pods there should be.
+// Desired returns how many pods there should be. A manifest may be invalid, so this and the ordinals are never negative.
 func (w *Workload) Desired() int {
 	if w.Kind == "DaemonSet" {
 		return w.Status.DesiredNumberScheduled
 	}
 
-	return ptr.Deref(w.Spec.Replicas, 1)
+	return max(0, ptr.Deref(w.Spec.Replicas, 1))
 }
 
 // Releases reports whether a template that an earlier version has held back rolls out now.
