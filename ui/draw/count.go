@@ -6,9 +6,9 @@ import (
 	"fathom/internal/safe"
 )
 
-var trailingCount = regexp.MustCompile(` \(([\d,]+) [a-z]+\)$`)
+var trailingCount = regexp.MustCompile(` \(([\d,]+) victims?\)$`)
 
-// KeepCount shortens a text to w cells, and keeps a count at its end, such as " (5 victims)". Where that would take
+// KeepCount shortens a text to w cells, and keeps a count of victims at its end, such as " (5 victims)". Where that would take
 // more than a quarter of the room, it becomes " +5".
 func KeepCount(text safe.Text, w int) safe.Text {
 	if text.Width() <= w {

@@ -19,6 +19,7 @@ func TestKeepCount(t *testing.T) {
 		{fault, 26, "no ConfigMap feature-f… +1"},
 		{fault, 0, ""},
 		{"kubelet stopped (1,200 victims)", 26, "kubelet stopped +1,200"},
+		{"keeps exiting with code 1 (7 restarts)", 26, "keeps exiting with code 1…"},
 		{"PVC not provisioned (StorageClass slow)", 26, "PVC not provisioned (Stor…"},
 	} {
 		if got := KeepCount(safe.String(tt.text), tt.w).String(); got != tt.want {
