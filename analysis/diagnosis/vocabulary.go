@@ -73,8 +73,3 @@ func StatusesRemoved(h *watchers.Hub) bool { return rules.StatusesRemoved(h) }
 
 // Blocked explains a namespace's condition on why it is not gone yet. have is who keeps it, as in "objects in it have".
 func Blocked(said, have string) string { return statusrules.Blocked(said, have) }
-
-// WithoutUnknownUsage returns the verdict on a PVC without the remark that its usage is unknown.
-func WithoutUnknownUsage(v finding.Verdict) finding.Verdict {
-	return storagerules.WithoutUnknownUsage(v)
-}

@@ -203,7 +203,7 @@ func (s *storage) follow(c *claim, verdict finding.Verdict, pods []*attach.Pod) 
 		}
 	}
 	r.Attached = s.Attached(r.Volume)
-	r.Verdict = diagnosis.WithoutUnknownUsage(r.Verdict) // this view has a column for that
+	r.Fact, r.Unread = "", "" // this view has a column for the usage
 
 	unused := len(pods) == 0 && !s.podsUnread(c.Namespace)
 	switch {

@@ -27,6 +27,7 @@ type Finding struct {
 	Cause    string    // the same for all findings with this cause: "image pull", "no-quorum"
 	Why      string    // what is the case, in a sentence or two
 	Fact     string    // a measurement in a few words, with which a row leads: "98% used"; may be empty
+	Unread   string    // what could not be measured for it, in a sentence; may be empty
 	Since    time.Time // zero if it is not known
 	Meaning  string    // what follows from it; may be empty
 	Next     string    // what to do, in the imperative; may be empty

@@ -124,7 +124,7 @@ func (k *Kind) columns(now func() time.Time) []list.Column {
 	// A pod's reason takes its events, which its list does not read.
 	hasReason := slices.ContainsFunc(cols, func(c list.Column) bool { return c.Key == "problem" })
 	if diagnosis.Judged(k.Resource) && !hasReason && k.GVR != kinds.Pods() {
-		cols = append(cols, list.Data("problem", func(r feed.Row) any { return verdictOf(r, now()).Why }))
+		cols = append(cols, list.Data("problem", func(r feed.Row) any { return Problem(verdictOf(r, now())) }))
 	}
 
 	age := ageBeside(k.Columns)

@@ -58,7 +58,7 @@ func verdictWithFact(v finding.Verdict) string {
 	if v.Health.IsFault() {
 		return JoinWith(v.Fact, ", ", VerdictWord(v))
 	}
-	return cmp.Or(v.Fact, VerdictWord(v))
+	return VerdictWord(v)
 }
 
 // VerdictWord returns a verdict in a word or two.
@@ -67,7 +67,7 @@ func VerdictWord(v finding.Verdict) string {
 	case v.Health.IsFault():
 		return v.Health.String()
 	case v.Health == finding.Fine:
-		return cmp.Or(v.Cause, "ok")
+		return cmp.Or(v.Cause, v.Fact, "ok")
 	case v.Health == finding.Unknown && v.Why == "":
 		return cmp.Or(v.Cause, "-")
 	}
@@ -76,8 +76,11 @@ func VerdictWord(v finding.Verdict) string {
 
 // problemColumn has the evidence for a verdict.
 func problemColumn() list.Column {
-	return list.Word("PROBLEM", "problem", func(r feed.Row) string { return kinds.VerdictOf(r).Why }).Flex().WithMin(16).Long()
+	return list.Word("PROBLEM", "problem", func(r feed.Row) string { return Problem(kinds.VerdictOf(r)) }).Flex().WithMin(16).Long()
 }
+
+// Problem returns the reason for a verdict, and what could not be measured for it.
+func Problem(v finding.Verdict) string { return JoinWith(v.Why, " ", v.Unread) }
 
 // WorkloadState returns the verdict on a workload in the words that scripts know.
 func WorkloadState(w *kinds.WorkloadRow) string {

@@ -400,7 +400,7 @@ func (a *about) head(t *sheet) {
 	if a.verdict.Health == finding.Fine { // only a hint
 		whyStyle = theme.Dim
 	}
-	t.say(0, whyStyle, "", whyStyle, a.verdict.Why)
+	t.say(0, whyStyle, "", whyStyle, kube.Problem(a.verdict))
 	raw := "" // what the explanation puts into words
 	if p, ok := a.row.(*kinds.PodRow); ok && a.verdict.Why != "" {
 		raw = mask.Message(strings.TrimSpace(podSays(p, t.now)), kinds.MaxMessage)

@@ -4,7 +4,6 @@ package storagerules
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -32,21 +31,6 @@ var ClaimRule = rules.Rule{
 
 		return rules.Pass{Take: p.take, Finish: p.finish}
 	},
-}
-
-// UsageUnknown stands beside the verdict on a PVC that may be full.
-const UsageUnknown = "usage unknown"
-
-const notMeasured = "Volume usage is unknown: it was not measured."
-
-// WithoutUnknownUsage takes [UsageUnknown] and its reason out of a verdict.
-func WithoutUnknownUsage(v finding.Verdict) finding.Verdict {
-	if v.Cause == UsageUnknown {
-		own := strings.TrimSuffix(strings.TrimSuffix(v.Why, notMeasured), kubelet.Denied)
-		v.Cause, v.Fact, v.Why = "", "", strings.TrimSpace(own)
-	}
-
-	return v
 }
 
 type claimPass struct {
@@ -97,9 +81,9 @@ func (p *claimPass) describeUsage(claim *kinds.Meta, capacity int64) finding.Fin
 		p.facts.RerunAt(now.Add(time.Minute)) // the fact says how old it is
 		return finding.Finding{Fact: usedPart(usage, capacity, now)}
 	case store.IsForbidden():
-		return finding.Finding{Cause: UsageUnknown, Fact: "not measured (forbidden)", Why: kubelet.Denied}
+		return finding.Finding{Fact: "not measured (forbidden)", Unread: kubelet.Denied}
 	default:
-		return finding.Finding{Cause: UsageUnknown, Why: notMeasured}
+		return finding.Finding{Fact: "usage unknown", Unread: "Volume usage is unknown: it was not measured."}
 	}
 }
 
@@ -114,7 +98,7 @@ func (p *claimPass) finish(ctx context.Context, k *rules.Scanned) {
 
 	for id, remark := range p.remarks {
 		if own, isJudged := k.Verdicts[id]; isJudged && own.Health == finding.Fine && own.Cause == "" {
-			own.Cause, own.Fact, own.Why = remark.Cause, remark.Fact, strings.TrimSpace(own.Why+" "+remark.Why)
+			own.Fact, own.Unread = remark.Fact, remark.Unread
 			k.Verdicts[id] = own
 		}
 	}
