@@ -125,24 +125,55 @@ func TestAnalysisContinues(t *testing.T) {
 	})
 }
 
-// After a long search there is a long pause, but not before the search that makes the list complete: print waits for that.
+// After two long searches there is a long pause, but not before the search that makes the list complete: print waits for that.
 func TestLastSearchDoesNotWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := idle(putPods(testorigin.New(), 1).Hub(t))
 		s.Scan = func(context.Context, cluster.Resource) (bool, error) {
-			<-time.After(3 * time.Second)
+			<-time.After(10 * time.Second)
 			return false, nil
 		}
 		ctx, discovered := context.WithCancel(t.Context())
 		s.Run(ctx, discovered) // otherwise the first search may begin before the kinds are known
 		list := scan.Analyze(owner(t), &podFinder{takes: time.Second}, s).Feed(feed.Query{})
-		pass(2 * time.Second)
+		pass(9 * time.Second)
 		if st := list.Snapshot().State; st.Doing != "0/1 kinds" {
 			t.Errorf("while the kind is read: %+v", st)
 		}
 		pass(3 * time.Second)
 		if st := list.Snapshot().State; st.Phase != feed.Live || st.Doing != "" {
 			t.Errorf("after it was read: %+v", st)
+		}
+	})
+}
+
+// stallingFinder takes a second for one search.
+type stallingFinder struct {
+	podFinder
+	stalls atomic.Bool
+}
+
+func (f *stallingFinder) Each(in watchers.Inputs, put func(named)) {
+	if f.stalls.Swap(false) {
+		<-time.After(time.Second)
+	}
+	f.podFinder.Each(in, put)
+}
+
+func TestOneSlowSearchCausesNoLongPause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o, rules := putPods(testorigin.New(), 1), &stallingFinder{}
+		list := scan.Analyze(owner(t), rules, idle(o.Hub(t))).Feed(feed.Query{})
+		pass(10 * time.Second)
+
+		rules.stalls.Store(true)
+		putPods(o, 2)
+		pass(3 * time.Second)
+
+		putPods(o, 3)
+		pass(3 * time.Second)
+		if rows := list.Snapshot().Len(); rules.stalls.Load() || rows != 3 {
+			t.Errorf("%d rows, want 3", rows)
 		}
 	})
 }

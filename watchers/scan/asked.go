@@ -146,6 +146,7 @@ type following struct {
 	state    feed.State // of the lists and the sweep, at the last check
 	due      bool
 	answered time.Time
+	took     time.Duration // the last answer
 	pauseEnd time.Time
 }
 
@@ -204,7 +205,8 @@ func (f *following) answer(ctx context.Context, lists Lists, state feed.State, g
 	}
 
 	f.answered = lists.Inputs.Now
-	f.pauseEnd = time.Now().Add(f.pauseAfter(time.Since(f.answered)))
+	took := time.Since(f.answered)
+	f.pauseEnd, f.took = time.Now().Add(f.pauseAfter(took)), took
 	f.due = answer.Doing != ""
 	if f.due {
 		state.Doing, state.Refining = answer.Doing, false
@@ -236,7 +238,8 @@ func (f *following) pauseAfter(took time.Duration) time.Duration {
 		return min(answerShare*took, answerAgain)
 	}
 
-	return max(answerShare*took, checkEvery)
+	// One slow answer has only waited, for a lock or the processor. A second of that must not hold back a minute of changes.
+	return max(answerShare*min(took, f.took), checkEvery)
 }
 
 // Feed opens a list of the rows that match a query.
