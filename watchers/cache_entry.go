@@ -38,10 +38,11 @@ type cacheEntry struct {
 	readers  sets.Set[*Reads]
 	lastUsed time.Time
 
-	expires     time.Time          // unless it is watched or covered then
-	isCovered   bool               // another watch reports the changes of its objects
-	isWatchable bool               // it has a watch, or will get one that begins where its list ended; never both with isCovered
-	stopWatch   context.CancelFunc // nil unless it has a watch
+	expires      time.Time          // unless it is watched or covered then
+	isCovered    bool               // another watch reports the changes of its objects
+	isWatchable  bool               // it has a watch, or will get one that begins where its list ended; never both with isCovered
+	stopWatch    context.CancelFunc // nil unless it has a watch
+	hasLostWatch bool
 }
 
 func newCacheEntry(q request) *cacheEntry {

@@ -124,7 +124,7 @@ func (c *cache) tidy() {
 				return false
 			}
 
-			isRetryDue := isAPI && e.hasFailed() && api.refusals.recovery.isRetryDue(e.loadedAt)
+			isRetryDue := isAPI && (e.hasFailed() || e.hasLostWatch) && api.refusals.recovery.isRetryDue(e.loadedAt)
 			return isRetryDue || e.isOver(now, c.hub.opt.Grace, watchesLag)
 		})
 	}
@@ -154,8 +154,9 @@ func (e *cacheEntry) isOver(now time.Time, grace time.Duration, watchesLag bool)
 	return (!isKeptCurrent || watchesLag) && now.After(e.expires)
 }
 
-// follow applies changes until a watch fails. The entry then expires within seconds if a watch has worked, or the server is
-// starting. Otherwise it expires as if it had never had one, so a server that cannot watch is listed only once a minute.
+// follow applies changes until a watch fails. The entry then expires within seconds if a watch has worked, or once an outage
+// is noticed, which may be later. Otherwise it expires as if it had never had one, so a server that cannot watch is listed
+// only once a minute.
 func (c *cache) follow(ctx context.Context, e *cacheEntry) {
 	version := e.head.ResourceVersion
 	hasWorked := false
@@ -188,13 +189,11 @@ func (c *cache) follow(ctx context.Context, e *cacheEntry) {
 		hasWorked, throttles = true, 0
 	}
 
-	_, isRecovering := c.hub.RetryAfter()
-
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	e.stopWatch, e.isWatchable = nil, false
-	if hasWorked || isRecovering {
+	e.stopWatch, e.isWatchable, e.hasLostWatch = nil, false, true
+	if hasWorked {
 		e.expires = e.loadedAt.Add(unreachedKept)
 	}
 }

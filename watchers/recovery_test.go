@@ -145,3 +145,34 @@ func TestReadGoesOnAfterItsContinueTokenHasExpired(t *testing.T) {
 		}
 	})
 }
+
+// A server that shuts down ends its watches before any request fails.
+func TestListThatLostItsWatchExpiresAfterAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		api := testwatch.NewAPI(t)
+		api.Handle("/api/v1/configmaps", func(w http.ResponseWriter, r *http.Request) {
+			if !r.URL.Query().Has("watch") {
+				fmt.Fprint(w, `{"kind": "ConfigMapList", "metadata": {"resourceVersion": "10"}, "items": [{"metadata": {"name": "a"}}]}`)
+			}
+		})
+
+		var isOutdated atomic.Bool
+		hub := hubOf(api, Options{})
+		ctx, reads := hub.Record(context.Background(), func() { isOutdated.Store(true) })
+		defer reads.Close()
+
+		if read := hub.List(ctx, Query{GVR: GVR("", "v1", "configmaps")}, AsMetas(func(*kinds.Meta) {})); read.Err != nil {
+			t.Fatal(read.Err)
+		}
+
+		reads.Watch()
+		if <-time.After(10 * time.Second); isOutdated.Load() {
+			t.Fatal("a server that cannot watch is listed again within a minute")
+		}
+
+		hub.Origin().(*apiServer).refusals.recovery.begin()
+		if <-time.After(5 * time.Second); !isOutdated.Load() {
+			t.Error("the list is still current")
+		}
+	})
+}
