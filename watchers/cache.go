@@ -27,13 +27,14 @@ type cache struct {
 	mu        sync.Mutex
 	entries   map[schema.GroupResource][]*cacheEntry
 	listeners map[schema.GroupResource]sets.Set[*Reads]
-	turns     map[schema.GroupResource]int // see [cache.nextTurn]
-	busy      sets.Set[request]            // lists whose objects have changed soon after they were read
+	turns     map[schema.GroupResource]int   // see [cache.nextTurn]
+	busy      sets.Set[request]              // lists whose objects have changed soon after they were read
+	inUse     sets.Set[schema.GroupResource] // custom kinds that have had objects
 }
 
 func newCache(h *Hub) *cache {
 	return &cache{
-		hub: h, busy: sets.New[request](), entries: map[schema.GroupResource][]*cacheEntry{},
+		hub: h, busy: sets.New[request](), inUse: sets.New[schema.GroupResource](), entries: map[schema.GroupResource][]*cacheEntry{},
 		listeners: map[schema.GroupResource]sets.Set[*Reads]{}, turns: map[schema.GroupResource]int{},
 	}
 }

@@ -23,7 +23,7 @@ import (
 const (
 	unwatchedKept = time.Minute
 	unreachedKept = 5 * time.Second
-	// emptyKept is for custom resources without objects. A cluster may have hundreds, which are not worth their watches.
+	// emptyKept is for custom resources that never had objects. A cluster may have hundreds, which are not worth their watches.
 	emptyKept = 4*time.Minute + 45*time.Second
 	// unusedObjectKept is for one object whose changes a watch reports. It outlasts the minute between two examinations of a fault.
 	unusedObjectKept = 2 * time.Minute
@@ -44,6 +44,9 @@ func (c *cache) plan(e *cacheEntry) {
 	e.expires = now.Add(unwatchedKept)
 
 	isCustom := !scheme.Scheme.IsGroupRegistered(e.GVR.Group)
+	if isCustom && e.objects.bytes > 0 {
+		c.inUse.Insert(e.GVR.GroupResource()) // it stays watched if a list falls between a deletion and a creation
+	}
 
 	switch {
 	case apierrors.IsForbidden(e.err):
@@ -53,7 +56,7 @@ func (c *cache) plan(e *cacheEntry) {
 	case e.hasFailed(), e.isTooLarge:
 		e.isCovered = false
 	case e.isCovered, e.name != "":
-	case isCustom && e.objects.bytes == 0:
+	case isCustom && !c.inUse.Has(e.GVR.GroupResource()):
 		e.expires = c.nextTurn(e.GVR.GroupResource(), now)
 	default:
 		e.isWatchable = e.head.ResourceVersion != "" && e.head.Continue == ""

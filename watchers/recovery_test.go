@@ -176,3 +176,43 @@ func TestListThatLostItsWatchExpiresAfterAnOutage(t *testing.T) {
 		}
 	})
 }
+
+func TestCustomKindThatHasHadObjectsIsWatchedWhenEmpty(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var lists atomic.Int32
+		var watchedFrom atomic.Value
+
+		api := testwatch.NewAPI(t)
+		api.Handle("/apis/toys.example.test/v1/widgets", func(w http.ResponseWriter, r *http.Request) {
+			switch query := r.URL.Query(); {
+			case query.Has("watch"):
+				watchedFrom.Store(query.Get("resourceVersion"))
+				testwatch.Stream(w, r, nil)
+			case lists.Add(1) == 1:
+				fmt.Fprint(w, `{"kind": "WidgetList", "metadata": {"resourceVersion": "10"}, "items": [{"metadata": {"name": "a"}}]}`)
+			default:
+				fmt.Fprint(w, `{"kind": "WidgetList", "metadata": {"resourceVersion": "20"}, "items": []}`)
+			}
+		})
+
+		hub := hubOf(api, Options{})
+		list := func() *Reads {
+			ctx, reads := hub.Record(context.Background(), func() {})
+			if read := hub.List(ctx, Query{GVR: GVR("toys.example.test", "v1", "widgets")}, AsMetas(func(*kinds.Meta) {})); read.Err != nil {
+				t.Fatal(read.Err)
+			}
+			return reads
+		}
+
+		list().Close()
+		<-time.After(2 * unwatchedKept)
+
+		reads := list()
+		defer reads.Close()
+
+		reads.Watch()
+		if <-time.After(time.Second); watchedFrom.Load() != "20" {
+			t.Errorf("watched from version %v", watchedFrom.Load())
+		}
+	})
+}
