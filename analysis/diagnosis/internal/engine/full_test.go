@@ -37,7 +37,7 @@ func TestFullInAPreview(t *testing.T) {
 				t.Fatal(err)
 			}
 			v, _ := New(h).Inspect(t.Context(), Object{Of: kinds.Resource{GVR: rules.Claims.WithVersion("v1"), Kind: "PersistentVolumeClaim", Namespaced: true}, Row: nil, Whole: o}, time.Now())
-			return fmt.Sprint(v.Health, " ", v.Why)
+			return fmt.Sprint(v.Health, " ", v.Why+v.Unread)
 		}
 		const unmeasured = "fine Volume usage is unknown: it was not measured."
 		made := time.Now()
