@@ -46,7 +46,7 @@ func (c *Catalog) Identity() pane.Identity {
 			next.Context, next.Known = safe.Sprintf("%s's etcd", name), safe.Sprintf("last seen %s ago", figure.Age(now.Sub(which.EtcdOf.At)))
 		}
 	} else {
-		next.Known = standing(which, now)
+		next.Known = standing(which, c.env.Etcd != nil, now)
 	}
 	source, news := c.source(now)
 	news = cmp.Or(which.Changed(), news, c.env.UnparsedNews(), c.env.hostNews(), c.env.Cluster.ForwardNotice())
@@ -72,10 +72,11 @@ func (c *Catalog) Identity() pane.Identity {
 	return c.identity.cur
 }
 
-// standing says how certain the name of the API server's cluster is.
-func standing(r *cluster.Recognition, now time.Time) safe.Text {
+// standing says how certain the name of the API server's cluster is. That a tenant may not read kube-system is normal,
+// and only matters if there is an etcd to compare with.
+func standing(r *cluster.Recognition, hasEtcd bool, now time.Time) safe.Text {
 	switch {
-	case r.Kube.State == cluster.Told:
+	case r.Kube.State == cluster.Told, r.Kube.State == cluster.Withheld && !hasEtcd:
 		return safe.Text{}
 	case r.Kube.State != cluster.Silent:
 		return safe.Lit("cluster ID unknown")
