@@ -1,6 +1,8 @@
 package ui
 
 import (
+	"strings"
+
 	"fathom/internal/coverage"
 	"fathom/internal/safe"
 	"fathom/theme"
@@ -22,17 +24,29 @@ func isTenantsGap(state feed.State, selection string) bool {
 	return state.SomeNamespaces || state.ReadIn != ""
 }
 
-// calmTenantsGap takes the warning out of a pane's state, and keeps its words. Merged clusters may lack more than the state says.
-func calmTenantsGap(spans []draw.Span, p pane.Pane, frame paneFrame, th *theme.Theme) {
+// hasTenantsGap is [isTenantsGap] for a pane. Merged clusters may lack more than the state says.
+func hasTenantsGap(p pane.Pane, source *pane.Source) bool {
 	state := p.State()
 	selection := p.Ref().Namespace
 	if state.SomeNamespaces && state.ReadIn == "" { // the rows are namespaces, and in none
 		selection = pane.AllNamespaces
 	}
-	if len(frame.source.Members) > 0 || !isTenantsGap(state, selection) {
-		return
+
+	return len(source.Members) == 0 && isTenantsGap(state, selection)
+}
+
+// describeCaveats returns what the help says about the limits of a pane.
+func describeCaveats(p pane.Pane, source *pane.Source) string {
+	text := p.Title().Caveat.Text
+	if hasTenantsGap(p, source) {
+		text = strings.TrimSpace("Partly forbidden: " + p.State().Why + ". " + text)
 	}
 
+	return text
+}
+
+// calm takes the warning out of a pane's state, and keeps its words.
+func calm(spans []draw.Span, state feed.State, th *theme.Theme) {
 	glyph := th.Glyphs().Good
 	if state.Doing != "" {
 		glyph = th.Glyphs().Pending

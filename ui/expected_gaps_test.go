@@ -2,6 +2,7 @@ package ui
 
 import (
 	"testing"
+	"time"
 
 	"fathom/internal/coverage"
 	"fathom/watchers/feed"
@@ -29,4 +30,21 @@ func TestOnlyATenantsNormalStateIsNoWarning(t *testing.T) {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}
+}
+
+func TestATenantsGapLeavesRoomForTheWayBack(t *testing.T) {
+	const why = "could not read all certificatesigningrequests, clusterroles, roles (forbidden)"
+
+	s, w := previewScreen(t, 80, 24)
+	w.list.state = feed.State{Phase: feed.Live, Partial: true, Lacks: coverage.Forbidden, Why: why}
+	s.passes(time.Second)
+	s.mustShow(t, "partly forbidden (?)", "esc pods shop")
+
+	s.press("?")
+	s.mustShow(t, "Partly forbidden: could not read all")
+	s.press("esc")
+
+	w.list.state.Lacks = coverage.Failed
+	s.passes(time.Second)
+	s.mustShow(t, "could not read all certificatesigningrequests")
 }

@@ -154,7 +154,10 @@ func (m *Model) drawPane(a draw.Area, r draw.Rect, p pane.Pane, frame paneFrame)
 			state[0].Style, why = theme.Warn, safe.String(st.Why)
 		}
 	}
-	calmTenantsGap(state, p, frame, m.o.Theme)
+	isExpected := hasTenantsGap(p, frame.source)
+	if isExpected {
+		calm(state, p.State(), m.o.Theme)
+	}
 	if reach := safe.String("(" + t.Reach + ") "); t.Reach != "" && t.Scope.Width()+reach.Width()+draw.SpansWidth(state) < room {
 		title = append(title, draw.Span{Text: reach, Style: theme.Dim})
 		room -= reach.Width()
@@ -168,34 +171,8 @@ func (m *Model) drawPane(a draw.Area, r draw.Rect, p pane.Pane, frame paneFrame)
 	} else {
 		a.Box(append(name, title...), state, focused, m.o.Theme)
 	}
-	labelled := drawLabel(a, frame)
-	if !why.IsEmpty() {
-		why = safe.Concat(safe.Lit(" "), why.Truncate(max(1, a.W()-8-labelled)), safe.Lit(" "))
-		a.Text(a.W()-2-why.Width(), a.H()-1, state[len(state)/2].Style, why)
-	}
-	free := draw.Rect{X: 2 + labelled, Y: a.H() - 1, W: a.W() - 5 - labelled - why.Width(), H: 1}
-	if t.Caveat.Mark != "" {
-		taken := a.Sub(free).Text(0, 0, theme.Dim, safe.Sprintf(" %s (?) ", t.Caveat.Mark)) + 1
-		free.X, free.W = free.X+taken, free.W-taken
-	}
-	frame.ways.draw(a.Sub(free))
+	drawLowerLine(a, frame, notices{why: why, style: state[len(state)/2].Style, isExpected: isExpected, caveat: t.Caveat.Mark})
 	return draw.Rect{X: r.X + 1, Y: r.Y + 1, W: inner.W(), H: inner.H()}
-}
-
-// drawLabel names a pane's source in the lower line of its frame, and returns how many cells that took.
-func drawLabel(a draw.Area, frame paneFrame) int {
-	if frame.label.IsEmpty() {
-		return 0
-	}
-
-	style := theme.Strong
-	if frame.source.Present != nil {
-		style = theme.Warn
-	}
-
-	text := safe.Sprintf(" %s ", draw.Apart(frame.label, frame.source.Identity().Others, a.W()*2/3))
-	a.Text(2, a.H()-1, style, text)
-	return text.Width()
 }
 
 // stateSpans describes the state of a source for the corner of its pane: a glyph, a word, a colour, and the age of the

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"fathom/actions"
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/theme"
@@ -21,8 +22,20 @@ type crumb struct{ name, scope string }
 
 // crumbOf is for a pane that has not been shown.
 func crumbOf(r pane.Ref) crumb {
-	view, _, _ := strings.Cut(r.View, ".")
-	return crumb{view, r.Namespace}
+	return crumb{shortView(r.View), r.Namespace}
+}
+
+// shortView leaves out the API group, and has kubectl's short name for a resource that would leave no room for the tabs.
+func shortView(name string) string {
+	view, _, _ := strings.Cut(name, ".")
+	if len(view) <= mostCrumbScope {
+		return view
+	}
+
+	if resource, ok := actions.BuiltInResource(view); ok && len(resource.ShortNames) > 0 {
+		return resource.ShortNames[0]
+	}
+	return view
 }
 
 // noteTitle must precede the closing of the top pane.
@@ -31,7 +44,7 @@ func (s *slot) noteTitle() {
 	case nil, *parked, *layoutPane:
 	default:
 		title := top.Title()
-		s.crumbs[len(s.crumbs)-1] = crumb{title.Name.String(), title.Scope.Truncate(mostCrumbScope).String()}
+		s.crumbs[len(s.crumbs)-1] = crumb{shortView(title.Name.String()), title.Scope.Truncate(mostCrumbScope).String()}
 	}
 }
 
@@ -64,7 +77,7 @@ func (m *Model) waysOut() (w ways) {
 
 	title := m.pane().Title()
 	if s := m.backSlot(); s != nil && title.Filter.IsEmpty() && title.Marks == 0 { // Esc clears those first
-		w.crumbs = nameCrumbs(s.crumbs[max(0, len(s.crumbs)-1-mostCrumbs):len(s.crumbs)-1], title.Name.String())
+		w.crumbs = nameCrumbs(s.crumbs[max(0, len(s.crumbs)-1-mostCrumbs):len(s.crumbs)-1], shortView(title.Name.String()))
 	}
 
 	w.tab = top.Ref().View
@@ -72,6 +85,11 @@ func (m *Model) waysOut() (w ways) {
 	w.keys = m.o.Keys.KeyOf(keymap.Global, nextViewIntent)
 
 	return w
+}
+
+// width is that of the nearest crumb and all tabs.
+func (w ways) width() int {
+	return draw.SpansWidth(crumbSpans(w.crumbs[:min(1, len(w.crumbs))])) + 1 + draw.SpansWidth(w.tabSpans(w.tabs))
 }
 
 // draw gives up the farther crumbs first, then the other tabs, then the next one.

@@ -17,3 +17,14 @@ func TestCrumbsOfTheSameNameHaveTheirScopes(t *testing.T) {
 		}
 	}
 }
+
+func TestCrumbsOfLongResourcesAreShort(t *testing.T) {
+	for name, want := range map[string]string{
+		"pods": "pods", "deployments": "deployments", "horizontalpodautoscalers.autoscaling": "hpa", "persistentvolumeclaims": "pvc",
+		"clusterexternalsecrets.external-secrets.io": "clusterexternalsecrets",
+	} {
+		if got := shortView(name); got != want {
+			t.Errorf("%s: %q, want %q", name, got, want)
+		}
+	}
+}

@@ -27,7 +27,7 @@ const helpColumn = 58
 func newHelp(m *Model) *helpOverlay {
 	h := &helpOverlay{}
 	if p := m.pane(); p != nil {
-		h.addCaveat(p.Title().Caveat.Text, helpColumn-helpGap)
+		h.addCaveat(describeCaveats(p, m.source()), helpColumn-helpGap)
 	}
 	for _, g := range m.o.Keys.Help(m.scopes()) {
 		h.begin(g.Title)

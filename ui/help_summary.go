@@ -37,7 +37,7 @@ type helpSummary struct {
 func newHelpSummary(m *Model) *helpSummary {
 	h := &helpSummary{keys: m.mostUsefulKeys()}
 	if p := m.pane(); p != nil {
-		h.caveat = p.Title().Caveat.Text
+		h.caveat = describeCaveats(p, m.source())
 	}
 
 	directory := m.directory()

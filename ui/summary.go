@@ -17,7 +17,9 @@ func (m *Model) drawSummary(a draw.Area, p pane.Pane, frame paneFrame) {
 
 	if state := p.State(); state.Phase != feed.Live || state.Partial {
 		spans, _ := stateSpans(state, m.o.Theme, m.o.Now(), a.W()/3)
-		calmTenantsGap(spans, p, frame, m.o.Theme)
+		if hasTenantsGap(p, frame.source) {
+			calm(spans, p.State(), m.o.Theme)
+		}
 		end -= draw.SpansWidth(spans)
 		a.Spans(end, 0, a.W()-end, spans)
 	}
