@@ -183,9 +183,9 @@ func (p *placement) State() feed.State {
 		return feed.State{Phase: feed.Connecting}
 	}
 
-	pods := p.podsState()
-	if p.lacksNodes() && pods.Phase == feed.Live {
-		return pods.With(p.part(watchers.Key{GVR: kinds.Nodes()}).Gap("nodes"))
+	pods, nodes := p.podsState(), p.part(watchers.Key{GVR: kinds.Nodes()})
+	if hasOnlyPods := p.lacksNodes() || nodes.Phase == feed.Denied; hasOnlyPods && pods.Phase == feed.Live {
+		return pods.With(nodes.Gap("nodes"))
 	}
 	if pods.Partial && p.snap.State.Phase == feed.Live { // the nodes would look emptier than they are
 		return pods

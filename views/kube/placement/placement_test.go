@@ -145,6 +145,16 @@ func TestActionDoesNotCallAnUnreadNodeAbsent(t *testing.T) {
 	}
 }
 
+func TestForbiddenNodesAreAGapBesideThePods(t *testing.T) {
+	p := placementPane(t, false, placementFixture(1, 1, 3), "")
+	p.snap.State = feed.State{Phase: feed.Denied, Verb: "list", Resource: "nodes"}
+	p.snap.States = map[watchers.Key]feed.State{{GVR: kinds.Nodes()}: p.snap.State, {GVR: kinds.Pods(), Namespace: p.Opened.Namespace}: {Phase: feed.Live}}
+
+	if state := p.State(); state.Phase != feed.Live || !state.Partial || state.Why != "could not read all nodes (forbidden)" {
+		t.Errorf("%+v", state)
+	}
+}
+
 func TestPlacementFilter(t *testing.T) {
 	pic := placementFixture(3, 4, 9)
 	for filter, want := range map[string]string{
