@@ -127,10 +127,6 @@ func (c change) does() (to, does []string) {
 			to = append(to, undoneOf)
 			does = append(does, undoneWhat)
 		}
-	case "autoscalers", "scaledobjects": // a range scales the autoscaler's target, of which the change does not have the kind
-		if what == "scale" {
-			to = append(to, "workloads", "deployments", "statefulsets", "replicasets")
-		}
 	case "plugin", "helm":
 		does = append(does, "plugin")
 	}

@@ -288,21 +288,3 @@ func testRuleSpellings(t *testing.T) {
 		}
 	}
 }
-
-func TestRulesAgainstScalingCoverRanges(t *testing.T) {
-	synctest.Test(t, testRulesAgainstScalingCoverRanges)
-}
-func testRulesAgainstScalingCoverRanges(t *testing.T) {
-	r := newRig(t, testactions.Servers{API: testactions.NewAPI(t)})
-	hpa := actions.Target{Kind: "HorizontalPodAutoscaler", Group: "autoscaling", Version: "v2", Resource: "horizontalpodautoscalers", Namespace: "shop", Name: "cart"}
-
-	for name, forbids := range map[string]bool{
-		"scale": true, "workloads.scale": true, "deploy.scale": true, "hpa.scale": true, "autoscalers.scale": true,
-		"workloads.restart": false, "deploy.delete": false,
-	} {
-		r.SetRules(false, "{for: "+name+", deny: true, because: x}")
-		if why := r.Forbidden(r.Action("autoscalers.scale"), hpa); (why != "") != forbids {
-			t.Errorf("%s: %q, want forbidden: %v", name, why, forbids)
-		}
-	}
-}

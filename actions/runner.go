@@ -261,6 +261,12 @@ func (r *Runner) Preview(ctx context.Context, a Action, t Target, input string) 
 			possible, err = false, &Refusal{Reason: forbidden}
 		}
 	}
+	if possible {
+		forbidden, mustName := r.restrictedScaling(ctx, a, t)
+		if p.MustName = cmp.Or(p.MustName, mustName); forbidden != "" {
+			possible, err = false, &Refusal{Reason: forbidden}
+		}
+	}
 	if possible && a.Steps != nil && r.hasRules() {
 		try := DryRun(t, input)
 		if refused != nil {
@@ -402,7 +408,7 @@ func (r *Runner) withJournal(ctx context.Context, a Action, req Request, notes m
 	}
 	why := r.restricted(a, req)
 	if why == "" && !req.allowed {
-		why = r.deniedByClaims(ctx, a, req)
+		why = cmp.Or(r.deniedByScaling(ctx, a, req), r.deniedByClaims(ctx, a, req))
 	}
 	if why != "" {
 		o.Status, o.Message = Denied, why

@@ -68,3 +68,54 @@ func TestARangeIsSetWhereItIsDecided(t *testing.T) {
 		})
 	}
 }
+
+func TestRulesAgainstScalingAWorkloadCoverItsRange(t *testing.T) {
+	const (
+		deployment = `{"apiVersion":"apps/v1","kind":"Deployment","name":"cart"}`
+		rollout    = `{"apiVersion":"argoproj.io/v1alpha1","kind":"Rollout","name":"cart"}`
+	)
+
+	for _, c := range []struct {
+		rule, target string
+		forbids      bool
+	}{
+		{"scale", deployment, true},
+		{"hpa.scale", rollout, true},
+		{"autoscalers.scale", deployment, true},
+		{"workloads.scale", deployment, true},
+		{"deploy.scale", deployment, true},
+		{"rollouts.scale", rollout, true},
+		{"rollouts.argoproj.io.scale", rollout, true},
+		{"rollouts.scale", deployment, false},
+		{"workloads.scale", rollout, false},
+		{"sts.scale", deployment, false},
+		{"workloads.restart", deployment, false},
+		{"deploy.delete", deployment, false},
+	} {
+		testclock.Run(t, c.rule, func(t *testing.T) {
+			api := testactions.NewAPI(t)
+			api.Seed()
+			api.Set("/apis/autoscaling/v2/namespaces/shop/horizontalpodautoscalers/cart", `{"apiVersion":"autoscaling/v2","kind":"HorizontalPodAutoscaler",`+
+				`"metadata":{"name":"cart","namespace":"shop","uid":"u-hpa","resourceVersion":"1"},"spec":{"scaleTargetRef":`+c.target+`,"maxReplicas":9}}`)
+
+			r := testactions.NewRig(t, testactions.Servers{API: api}, Known())
+			r.SetRules(false, "{for: "+c.rule+", deny: true, because: frozen}")
+			hpa := hpaTarget("shop", "cart")
+			hpa.UID = "u-hpa"
+
+			if isKeyRefused := r.Forbidden(scaleHPA(), hpa) != ""; isKeyRefused && c.forbids {
+				return
+			}
+
+			_, err := r.Preview(t.Context(), scaleHPA(), hpa, "2-20")
+			if strings.Contains(fmt.Sprint(err), "frozen") != c.forbids {
+				t.Errorf("%s: the preview says %v", c.target, err)
+			}
+
+			outcome := r.Act(idScaleHPA, "2-20", hpa)
+			if (outcome.Status == actions.Denied) != c.forbids || (len(api.Mutations()) == 0) != c.forbids {
+				t.Errorf("%s: %+v", c.target, outcome)
+			}
+		})
+	}
+}
