@@ -127,7 +127,8 @@ func (c *cache) tidy() {
 				return false
 			}
 
-			isRetryDue := isAPI && (e.hasFailed() || e.hasLostWatch) && api.refusals.recovery.isRetryDue(e.loadedAt)
+			needsRetry := e.hasFailed() || e.hasLostWatch
+			isRetryDue := isAPI && needsRetry && api.refusals.recovery.isRetryDue(e.loadedAt)
 			return isRetryDue || e.isOver(now, c.hub.opt.Grace, watchesLag)
 		})
 	}
