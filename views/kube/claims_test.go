@@ -14,6 +14,7 @@ import (
 	"fathom/internal/testutil/testorigin"
 	"fathom/internal/testutil/testviews"
 	"fathom/ui/pane"
+	"fathom/watchers/kinds"
 )
 
 func TestClaimLeadsWithItsUsage(t *testing.T) {
@@ -36,7 +37,7 @@ func TestClaimLeadsWithItsUsage(t *testing.T) {
 		"fine":        {stats: stats(940, 60), cell: "94% used", verdict: "fine"},
 		"shared":      {stats: stats(4000, 6000), cell: "disk 40% used", verdict: "fine"},
 		"almost full": {stats: stats(980, 20), cell: "98% used, degraded", verdict: "degraded", problem: "The volume is 98% full, with 19.1 MiB left."},
-		"tenant":      {stats: forbidden, cell: "not measured (forbidden)", verdict: "fine", problem: kubelet.Denied},
+		"tenant":      {stats: forbidden, cell: "usage forbidden", verdict: "fine", problem: kubelet.Denied},
 		"print":       {stats: stats(980, 20), isPrinting: true, cell: "usage unknown", verdict: "fine", problem: unmeasured},
 		"linked":      {stats: stats(980, 20), isLinked: true, cell: "usage unknown", verdict: "fine", problem: unmeasured},
 		"read-only":   {stats: stats(980, 20), readOnly: true, cell: "usage unknown", verdict: "fine", problem: unmeasured},
@@ -47,7 +48,11 @@ func TestClaimLeadsWithItsUsage(t *testing.T) {
 				api.Set("/api/v1/nodes/a/proxy/stats/summary", c.stats)
 
 				env := testenv.OfServer(t, api, c.readOnly)
-				env.Hub.Use(testorigin.New().PutYAML(t, claim, pod))
+				origin := testorigin.New().PutYAML(t, claim, pod)
+				if c.stats == forbidden {
+					origin.Deny(kinds.ResourceOf(kinds.Nodes()))
+				}
+				env.Hub.Use(origin)
 				env.Printing = c.isPrinting
 
 				claims := cluster.Resource{Version: "v1", Name: "persistentvolumeclaims", Kind: "PersistentVolumeClaim", Namespaced: true}
@@ -61,6 +66,10 @@ func TestClaimLeadsWithItsUsage(t *testing.T) {
 				<-time.After(10 * time.Second) // of the bubble's clock
 				synced(t, p, 1)
 				testviews.MustSay(t, testviews.Frame(p, 78, 20), c.cell)
+
+				if state := p.State(); state.Partial {
+					t.Errorf("the list is incomplete: %s", state.Why)
+				}
 
 				out := p.Printed(false)
 				verdict, problem := out.Values[0][slices.Index(out.Keys, "verdict")], out.Values[0][slices.Index(out.Keys, "problem")]

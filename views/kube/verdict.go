@@ -79,6 +79,12 @@ func problemColumn() list.Column {
 	return list.Word("PROBLEM", "problem", func(r feed.Row) string { return Problem(kinds.VerdictOf(r)) }).Flex().WithMin(16).Long()
 }
 
+// reasonColumn goes with [verdictColumn], which already says what was not measured. It gives way to the server's columns.
+func reasonColumn() list.Column {
+	c := list.Word("PROBLEM", "problem", func(r feed.Row) string { return kinds.VerdictOf(r).Why }).Flex().WithMin(16).Long().WithPriority(4)
+	return c.JSON(func(r feed.Row) any { return Problem(kinds.VerdictOf(r)) }).OnScreen()
+}
+
 // Problem returns the reason for a verdict, and what could not be measured for it.
 func Problem(v finding.Verdict) string { return JoinWith(v.Why, " ", v.Unread) }
 

@@ -48,8 +48,8 @@ func (k *Kubelets) Ask(ctx context.Context, s *rules.Facts, namespaces map[strin
 	if read.Err != nil && !hasOwnPods {
 		return rules.IgnoreForbidden(read.Err) // the list says so itself
 	}
-	// Who may not list nodes waits for the lost ones in vain.
-	lost, _ := watchers.ListRows[feed.Row](ctx, s.Hub, watchers.Query{
+	// Who may not list nodes waits for the lost ones in vain, and gets the same answer.
+	lost, _ := watchers.ListRows[feed.Row](coverage.Untracked(ctx), s.Hub, watchers.Query{
 		GVR: kinds.Nodes(), From: watchers.FromOpenWatch,
 		Match: func(r feed.Row) bool { return r.(*kinds.NodeRow).Lost },
 	})
