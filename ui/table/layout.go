@@ -69,6 +69,9 @@ func (t *Table) usual(col int) int {
 	return t.most(col)
 }
 
+// whole returns the width at which no text of a column is cut, so that one with short texts does not take the room of others.
+func (t *Table) whole(col int) int { return t.filled(col, t.most(col)) }
+
 // most returns the width up to which a column uses free room.
 func (t *Table) most(col int) int {
 	c := &t.cols[col]
@@ -204,7 +207,7 @@ func (t *Table) fit(avail int) {
 
 // spread gives free room to the columns whose texts are cut.
 func (t *Table) spread(rest int) {
-	for _, limit := range []func(int) int{t.natural, t.usual, t.most} {
+	for _, limit := range []func(int) int{t.natural, t.usual, t.whole, t.most} {
 		rest = t.grow(rest, t.ofNames(limit))
 		rest = t.grow(rest, limit)
 	}
