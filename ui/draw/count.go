@@ -1,28 +1,37 @@
 package draw
 
 import (
-	"regexp"
+	"strings"
 
+	"fathom/internal/figure"
 	"fathom/internal/safe"
 )
 
-var trailingCount = regexp.MustCompile(` \(([\d,]+) victims?\)$`)
+// Count says how many things a row stands for besides its own.
+type Count struct {
+	N    int
+	Noun string
+}
 
-// KeepCount shortens a text to w cells, and keeps a count of victims at its end, such as " (5 victims)". Where that would take
-// more than a quarter of the room, it becomes " +5".
-func KeepCount(text safe.Text, w int) safe.Text {
-	if text.Width() <= w {
-		return text
+// Suffix returns " (5 victims)", or "" for none.
+func (c Count) Suffix() string {
+	if c.N == 0 {
+		return ""
 	}
 
-	at := trailingCount.FindStringSubmatchIndex(text.String())
-	if at == nil {
+	return " (" + figure.Plural(c.N, c.Noun) + ")"
+}
+
+// Shorten cuts a text that ends with the suffix to w cells, and keeps the count. Where that would take more than a quarter of
+// the room, it becomes " +5".
+func (c Count) Shorten(text safe.Text, w int) safe.Text {
+	if c.N == 0 || text.Width() <= w {
 		return text.Truncate(w)
 	}
 
-	rest, count := text.Part(0, at[0]), text.Part(at[0], at[1])
+	rest, count := safe.String(strings.TrimSuffix(text.String(), c.Suffix())), safe.String(c.Suffix())
 	if count.Width() > w/4 {
-		count = safe.Concat(safe.Lit(" +"), text.Part(at[2], at[3]))
+		count = safe.String(" +" + figure.Count(c.N))
 	}
 
 	return safe.Concat(rest.Truncate(max(0, w-count.Width())), count).Truncate(w)

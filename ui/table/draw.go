@@ -120,8 +120,8 @@ func (t *Table) drawRow(a draw.Area, r, y int, focused bool) {
 			text = draw.Apart(text, t.others(r, p.col), p.w)
 		case c.Ends && text.Width() > p.w:
 			text = t.ending(text, p.w)
-		case c.Counts:
-			text = draw.KeepCount(text, p.w)
+		case cell.Count.N > 0:
+			text = cell.Count.Shorten(text, p.w)
 		}
 		a.TextAligned(p.x, y, p.w, c.Align, style, text)
 	}

@@ -36,6 +36,7 @@ type Leaver interface{ Leaving(i int) bool }
 type Cell struct {
 	Text  safe.Text
 	Style theme.Style
+	Count draw.Count // at the end of the text; it stays if that is cut
 }
 
 // Column describes a column. Whether and how wide it is shown depends on the width of the area, on the other columns, and
@@ -53,7 +54,6 @@ type Column struct {
 	Names  bool // contains names that begin alike; names that are too long are shortened so that they stay distinguishable
 	Kinds  bool // its names are KIND/NAME; one that is too long keeps some of both
 	Ends   bool // contains zones, nodes or images; those that are too long keep the part that differs
-	Counts bool // its texts may end with a count, which stays if they are too long
 	// Priority determines which columns are dropped if the area is too narrow: those with the largest number first,
 	// from the right. Columns with priority 0 are never dropped, and stay visible when the table is scrolled sideways.
 	Priority int

@@ -51,7 +51,7 @@ func (p *pods) Find(id string) (int, bool) {
 }
 
 var phases = []Cell{
-	{safe.Lit("Running"), theme.Good}, {safe.Lit("Pending"), theme.Pending}, {safe.Lit("CrashLoopBackOff"), theme.Bad},
+	{Text: safe.Lit("Running"), Style: theme.Good}, {Text: safe.Lit("Pending"), Style: theme.Pending}, {Text: safe.Lit("CrashLoopBackOff"), Style: theme.Bad},
 }
 
 func (p *pods) Cell(i, col int) Cell {

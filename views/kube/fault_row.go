@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"fathom/analysis/diagnosis"
+	"fathom/ui/draw"
 	"fathom/watchers"
 )
 
@@ -18,7 +19,7 @@ var shorterKinds = map[string]string{"NetworkPolicy": "NetPol", "Deployment": "D
 
 // FaultRowOf leaves out the namespace if only one is selected.
 func FaultRowOf(e *diagnosis.Entry, selection string) FaultRow {
-	row := FaultRow{Cause: e.Cause, Kind: ShortKind(e.Of.Kind), Name: e.Name, Text: e.Summary + NoteVictims(e)}
+	row := FaultRow{Cause: e.Cause, Kind: ShortKind(e.Of.Kind), Name: e.Name, Text: e.Summary + Victims(e).Suffix()}
 
 	if e.Cause == strings.ToLower(e.Of.Kind) { // the object says that
 		row.Cause = "unhealthy"
@@ -36,11 +37,11 @@ func FaultRowOf(e *diagnosis.Entry, selection string) FaultRow {
 	return row
 }
 
-// NoteVictims returns a suffix for the first fault of an incident, or "".
-func NoteVictims(e *diagnosis.Entry) string {
-	if e.Depth > 0 || e.Victims == 0 {
-		return ""
+// Victims counts the faults beneath an incident's first. The text of its [FaultRow] ends with that.
+func Victims(e *diagnosis.Entry) draw.Count {
+	if e.Depth > 0 {
+		return draw.Count{}
 	}
 
-	return " (" + CountVictims(e.Victims) + ")"
+	return draw.Count{N: e.Victims, Noun: "victim"}
 }

@@ -10,7 +10,6 @@ import (
 	"fathom/analysis/diagnosis"
 	"fathom/analysis/helm"
 	"fathom/analysis/kubelet"
-	"fathom/internal/figure"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/pane"
@@ -32,9 +31,6 @@ func CauseColumn() list.Column {
 	c.SortKey = list.Of(func(e *diagnosis.Entry) feed.SortKey { return e.Order })
 	return c.WithWidth(15).WithMax(24).WithPriority(0).Rules()
 }
-
-// CountVictims is how every view counts the faults beneath an incident's first.
-func CountVictims(n int) string { return figure.Plural(n, "victim") }
 
 // WorstFaultFirst is the order in which :faults opens.
 func WorstFaultFirst() feed.Query { return feed.Query{Key: CauseColumn().SortKey, Sort: "cause"} }

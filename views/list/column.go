@@ -27,7 +27,6 @@ type Column struct {
 	flex            bool // takes the remaining width
 	Align           draw.Align
 	names, ends     bool // as in [table.Column]
-	counts          bool // as in [table.Column]
 	kinds           bool // its names are KIND/NAME
 	Priority        int  // columns with a higher number are dropped first in a narrow pane; 0 is never dropped
 	// Brief is as in [table.Column].
@@ -45,6 +44,8 @@ type Column struct {
 	Cell func(r feed.Row, now time.Time) (string, theme.Style)
 	// Drawn returns a shorter text for the screen. Filters, sorting and print go by the cell's. It may be nil.
 	Drawn func(r feed.Row) string
+	// Count returns the count that the text ends with, which stays if the cell is cut. It may be nil.
+	Count func(r feed.Row) draw.Count
 	// Printed returns what scripts expect instead of the cell's text, such as kubectl's word. If nil, the cell's text is printed.
 	Printed func(r feed.Row) string
 	// Value returns the value in JSON. If nil, it is the printed text.
@@ -79,7 +80,7 @@ func SetColumns(t *table.Table, cols []Column) {
 	tc := make([]table.Column, len(cols))
 	for i, c := range cols {
 		tc[i] = table.Column{Title: c.heading(), Width: c.Width, Min: c.Min, Brief: c.Brief, Max: c.Max, Flex: c.flex, Align: c.Align, Names: c.names, Kinds: c.kinds, Judged: c.judged, Priority: c.Priority,
-			Ends: c.ends, Counts: c.counts}
+			Ends: c.ends}
 	}
 	t.SetColumns(tc)
 }
@@ -315,9 +316,6 @@ func (c Column) KindsAndNames() Column { c.kinds = true; return c.Names() }
 // Ends marks a column of zones, nodes or images: what is cut keeps the part that differs.
 func (c Column) Ends() Column { c.ends = true; return c }
 
-// Counts marks a column whose texts may end with a count, which stays if a cell is cut.
-func (c Column) Counts() Column { c.counts = true; return c }
-
 // Rules marks the column that says how a row is doing. If that is finished, the whole row is dim. Other colours stay in their cell,
 // where they mark the cause.
 func (c Column) Rules() Column { c.rules = true; return c.Judged() }
@@ -426,7 +424,11 @@ func (s listSource) Cell(i, col int) table.Cell {
 			style = of
 		}
 	}
-	return table.Cell{Text: safe.Bounded(text, MaxCell), Style: style}
+	cell := table.Cell{Text: safe.Bounded(text, MaxCell), Style: style}
+	if count := s.p.cols[col].Count; count != nil {
+		cell.Count = count(row)
+	}
+	return cell
 }
 
 // MaxCell limits the text of a cell before its width is computed.

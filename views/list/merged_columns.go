@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"fathom/theme"
+	"fathom/ui/draw"
 	"fathom/watchers/feed"
 )
 
@@ -117,6 +118,7 @@ func (p partColumns) column() Column {
 	}
 
 	merged.Drawn = forRows(p, func(c *Column) func(feed.Row) string { return c.Drawn })
+	merged.Count = forRows(p, func(c *Column) func(feed.Row) draw.Count { return c.Count })
 	merged.Printed = forRows(p, func(c *Column) func(feed.Row) string { return c.Printed })
 	merged.Value = forRows(p, func(c *Column) func(feed.Row) any { return c.Value })
 	merged.Hidden = func() bool {

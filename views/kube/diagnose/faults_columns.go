@@ -108,9 +108,9 @@ func summaryColumn(env *views.Env) list.Column {
 		return text
 	})
 	column.Printed = list.Of(func(e *diagnosis.Entry) string { return e.Summary })
-	column.SortKey = kube.CauseColumn().SortKey
+	column.SortKey, column.Count = kube.CauseColumn().SortKey, list.Of(kube.Victims)
 
-	return column.Flex().WithWidth(diagnosis.SummaryWidth).WithMin(26).WithPriority(0).Judged().Counts().OnScreen()
+	return column.Flex().WithWidth(diagnosis.SummaryWidth).WithMin(26).WithPriority(0).Judged().OnScreen()
 }
 
 // involvedColumn is only searched.
@@ -144,7 +144,7 @@ func whyColumn() list.Column {
 // describeEntry is for the lines below the list.
 func describeEntry(row feed.Row) list.Whole {
 	e := row.(*diagnosis.Entry)
-	whole := list.Whole{Title: diagnosis.Describe(e.ObjectName()) + ": " + e.Cause + kube.NoteVictims(e), Text: e.Sentences()}
+	whole := list.Whole{Title: diagnosis.Describe(e.ObjectName()) + ": " + e.Cause + kube.Victims(e).Suffix(), Text: e.Sentences()}
 
 	if age := time.Since(e.Examined); e.Log != "" && age > 2*time.Minute { // it could not be refreshed
 		whole.Title += " (log read " + figure.Age(age) + " ago)"

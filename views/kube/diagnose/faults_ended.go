@@ -42,7 +42,7 @@ func (p *faultList) describeCount() string {
 	if p.muted > 0 {
 		count += ", " + figure.Plural(p.muted, "incident") + " muted"
 	} else if shown < total && p.fold.hiding {
-		count += " (+" + kube.CountVictims(total-shown) + ")"
+		count += " (+" + figure.Plural(total-shown, "victim") + ")"
 	}
 
 	if p.ended.resolved > 0 {

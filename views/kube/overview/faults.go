@@ -115,7 +115,7 @@ func (f *frame) paintFaults(s surface, shown []*diagnosis.Entry) {
 
 		x := s.Spans(indent+causeW+gap, y, objectW, []draw.Span{span(rows[y].Kind+" ", theme.Dim)})
 		s.Text(x, y, theme.Strong, draw.Apart(names[y], slices.Delete(slices.Clone(names), y, y+1), textX-gap-x))
-		s.Text(textX, y, theme.Default, draw.KeepCount(span(rows[y].Text, theme.Default).Text, end-textX))
+		s.Text(textX, y, theme.Default, kube.Victims(e).Shorten(span(rows[y].Text, theme.Default).Text, end-textX))
 
 		if age := f.since(e.Since); end < s.W() {
 			s.Spans(s.W()-draw.SpansWidth(age), y, ageWidth, age)
