@@ -50,9 +50,9 @@ func (f *frame) faultsPanel() *panel {
 	case st.Phase == feed.Live && st.Doing != "":
 		p.note = f.noted("", "still reading: "+st.Doing)
 	case st.Partial && all.Len() > 0:
-		p.note = f.noted("", "partial results")
+		p.note = f.noted("", kube.JoinWith("partial results", ", ", f.noteUnreadLogs()))
 	default:
-		p.note = f.noted(aged(st, f.now), "")
+		p.note = f.noted(aged(st, f.now), f.noteUnreadLogs())
 	}
 	if all.Len() == 0 {
 		l := entries{f: f, n: 1, at: func(int) entry { return f.noFaults() }, widths: []int{0}}
@@ -82,6 +82,15 @@ func (f *frame) faultsPanel() *panel {
 		return &link{"and " + figure.Count(all.Len()-len(shown)) + " more: :faults", level, opens(pane.Ref{View: "faults", Namespace: f.namespace})}
 	}
 	return p
+}
+
+// noteUnreadLogs says where a crash has more than its exit code. Nobody has asked the overview to read logs.
+func (f *frame) noteUnreadLogs() string {
+	if f.unreadLogs == 0 {
+		return ""
+	}
+
+	return figure.Plural(f.unreadLogs, "log") + " not read: :faults"
 }
 
 // paintFaults draws a [kube.FaultRow] for each, and the sentences of the selected one in the rows that are left.

@@ -31,6 +31,7 @@ type data struct {
 	version    string // of the API server, if it was saved with the objects
 	pic        *watchers.DerivedSnapshot[picture]
 	faults     *feed.Snapshot
+	unreadLogs int                                    // of failing pods
 	workloads  [len(workloadResources)]*feed.Snapshot // nil unless they are listed
 	usage      *metrics.Usages                        // of the nodes if the whole cluster is shown, otherwise of the pods
 	history    metrics.History                        // of the same

@@ -21,6 +21,7 @@ type nodeMap struct {
 	all      zone // every node, for where there is no room for each zone
 	ready    sums
 	free     kinds.Amount
+	freeOn   int             // how many nodes take more pods
 	measured sums            // the nodes whose usage is known
 	usage    *metrics.Usages // of the nodes; may be nil
 	shows    string          // what the bars and cells stand for: "used", "requested", or "" if neither is known
@@ -117,7 +118,8 @@ func mapOf(nodes []*kinds.NodeRow, requested map[string]kinds.Amount, allPods bo
 			ready++
 		}
 		if n.Ready && isSummed {
-			m.free = m.free.Add(capacity.FreeOn(n, requested[n.Name]))
+			free := capacity.FreeOn(n, requested[n.Name])
+			m.free, m.freeOn = m.free.Add(free), m.freeOn+int(min(free.Pods, 1))
 			m.ready.add(kinds.Amount{}, requested[n.Name], allocatable)
 		}
 		m.count(n, v.Health)

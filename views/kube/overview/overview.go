@@ -163,6 +163,9 @@ func (p *overview) Sync() bool {
 			take(&d.plane, plane, &changed)
 		}
 		take(&d.faults, s.faults.Snapshot(), &changed)
+		if unread := p.search.UnreadLogs(); unread != d.unreadLogs {
+			d.unreadLogs, changed = unread, true
+		}
 		if d.listsWorkloads() {
 			s.openWorkloads(p.env.Diagnosis(), d.namespace)
 		}

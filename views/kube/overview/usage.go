@@ -271,9 +271,21 @@ func (f *frame) paintAmount(s surface, y int, m measure, name string, have, tota
 func (f *frame) clusterGauge(m measure, isRequested bool, have, total int64, width int) chart.Gauge {
 	const leastBar = 6
 
-	g, free := percentGauge(have, total), safe.Sprintf(", %s free", m.show(m.of(f.pic.Value.free)))
-	if labelWidth := m.gauge(have, total).LabelW + free.Width(); width >= labelWidth+leastBar {
-		g = m.gauge(have, total)
+	nodes := &f.pic.Value.nodeMap
+	g, withAmounts := percentGauge(have, total), m.gauge(have, total)
+	free := safe.Sprintf(", %s free", m.show(m.of(nodes.free)))
+
+	// On which nodes it is free matters more than the amounts, which would not add up without that.
+	explained := safe.Sprintf("%s on %s", free, figure.Plural(nodes.freeOn, "node"))
+	if labelWidth := g.Label.Width() + explained.Width(); nodes.freeOn < nodes.ready.nodes && width >= labelWidth+leastBar {
+		if free = explained; !isRequested {
+			g = withAmounts
+		}
+		g.LabelW = labelWidth
+	}
+
+	if labelWidth := withAmounts.LabelW + free.Width(); width >= labelWidth+leastBar {
+		g = withAmounts
 		g.LabelW = labelWidth
 	}
 
