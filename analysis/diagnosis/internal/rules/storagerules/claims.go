@@ -81,7 +81,7 @@ func (p *claimPass) describeUsage(claim *kinds.Meta, capacity int64) finding.Fin
 		p.facts.RerunAt(now.Add(time.Minute)) // the fact says how old it is
 		return finding.Finding{Fact: usedPart(usage, capacity, now)}
 	case store.IsForbidden():
-		return finding.Finding{Fact: "usage forbidden", Unread: kubelet.Denied}
+		return finding.Finding{Fact: "not measured (forbidden)", Unread: kubelet.Denied}
 	default:
 		return finding.Finding{Fact: "usage unknown", Unread: "Volume usage is unknown: it was not measured."}
 	}
