@@ -263,7 +263,8 @@ func (r *Runner) Preview(ctx context.Context, a Action, t Target, input string) 
 	}
 	if possible {
 		forbidden, mustName := r.restrictedScaling(ctx, a, t)
-		if p.MustName = cmp.Or(p.MustName, mustName); forbidden != "" {
+		p.MustName = cmp.Or(p.MustName, mustName)
+		if forbidden != "" {
 			possible, err = false, &Refusal{Reason: forbidden}
 		}
 	}

@@ -278,10 +278,10 @@ func (f *frame) clusterGauge(m measure, isRequested bool, have, total int64, wid
 	// On which nodes it is free matters more than the amounts, which would not add up without that.
 	explained := safe.Sprintf("%s on %s", free, figure.Plural(nodes.freeOn, "node"))
 	if labelWidth := g.Label.Width() + explained.Width(); nodes.freeOn < nodes.ready.nodes && width >= labelWidth+leastBar {
-		if free = explained; !isRequested {
+		if !isRequested {
 			g = withAmounts
 		}
-		g.LabelW = labelWidth
+		free, g.LabelW = explained, labelWidth
 	}
 
 	if labelWidth := withAmounts.LabelW + free.Width(); width >= labelWidth+leastBar {

@@ -184,7 +184,8 @@ func (p *placement) State() feed.State {
 	}
 
 	pods, nodes := p.podsState(), p.part(watchers.Key{GVR: kinds.Nodes()})
-	if hasOnlyPods := p.lacksNodes() || nodes.Phase == feed.Denied; hasOnlyPods && pods.Phase == feed.Live {
+	hasOnlyPods := p.lacksNodes() || nodes.Phase == feed.Denied
+	if hasOnlyPods && pods.Phase == feed.Live {
 		return pods.With(nodes.Gap("nodes"))
 	}
 	if pods.Partial && p.snap.State.Phase == feed.Live { // the nodes would look emptier than they are
