@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -26,7 +27,9 @@ const (
 
 // followOutcomes follows what an action has begun.
 func (e *Env) followOutcomes(a actions.Action, outcomes []actions.Outcome) tea.Cmd {
-	all := []tea.Cmd{e.FollowRollouts(actions.Rollouts(outcomes)...)}
+	changesOnlyTargets := !slices.ContainsFunc(outcomes, func(o actions.Outcome) bool { return len(o.Steps) > 0 })
+
+	all := []tea.Cmd{e.followRollouts(actions.Rollouts(outcomes), changesOnlyTargets)}
 	for _, o := range outcomes {
 		if a.Follow != nil && o.Status == actions.Done {
 			all = append(all, e.followChange(o.Target, a.Follow(e.Cluster)))

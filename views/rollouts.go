@@ -23,10 +23,15 @@ var NotifyModes = []string{"off", "bell", "desktop"}
 // FollowRollouts begins a session for each workload or Job among some targets. It replaces an earlier one for the same object.
 // Call it on the UI goroutine.
 func (e *Env) FollowRollouts(targets ...actions.Target) tea.Cmd {
+	return e.followRollouts(targets, false)
+}
+
+// followRollouts takes [rollout.Target.IsAlone].
+func (e *Env) followRollouts(targets []actions.Target, isAlone bool) tea.Cmd {
 	var all []tea.Cmd
 	for _, t := range targets {
 		if of, ok := rollout.ResourceNamed(t.Resource + "." + t.Group); ok && e.Hub != nil {
-			all = append(all, e.followRollout(rollout.Target{Of: of, Namespace: t.Namespace, Name: t.Name}))
+			all = append(all, e.followRollout(rollout.Target{Of: of, Namespace: t.Namespace, Name: t.Name, IsAlone: isAlone}))
 		}
 	}
 
@@ -157,8 +162,11 @@ func (r *Rollout) status() pane.SessionStatus {
 	if s.Total > 0 {
 		status.Badge.Text = fmt.Sprintf("%d/%d", s.Done, s.Total)
 	}
-	if s.IsFault {
+	switch {
+	case s.IsFault:
 		status.Badge.Text += " held up"
+	case s.IsSettling:
+		status.Badge.Text += " settling"
 	}
 
 	return status

@@ -23,7 +23,12 @@ type comparison struct {
 // isComparable reports whether the template has just replaced another.
 func (t *tracker) isComparable() bool {
 	hasRevisions := t.Of.GVR != kinds.Jobs() && t.Of.GVR != kinds.ReplicaSets() && t.revision.object.GetGeneration() > 1
-	wasOnlyScaled := !t.revision.since.IsZero() && t.began.Sub(t.revision.since) >= justReleased
+
+	recent := justReleased
+	if t.IsAlone {
+		recent = sameRelease
+	}
+	wasOnlyScaled := !t.revision.since.IsZero() && t.began.Sub(t.revision.since) >= recent
 
 	return hasRevisions && !wasOnlyScaled && t.isJustReleased()
 }

@@ -26,6 +26,8 @@ type Target struct {
 
 	// Images have to be in the pod template before its rollout counts.
 	Images []string
+	// IsAlone means that only the workload has just been changed, so that no earlier write belongs to this rollout.
+	IsAlone bool
 	// Masker has learned the manifests that the target is from. It may be nil.
 	Masker *mask.Exporter
 	// Observe gets the state after each look, in the tracker's goroutine. It may be nil.

@@ -14,6 +14,7 @@ type State struct {
 	// Summary and Why are what holds it up now. IsFault means that this is more than a slow start.
 	Summary, Why string
 	IsFault      bool
+	IsSettling   bool // all pods are ready, and have to stay so
 	Warnings     []string
 
 	revision string // the name of its ReplicaSet or ControllerRevision

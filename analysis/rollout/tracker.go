@@ -216,6 +216,7 @@ func (t *tracker) lookAtWorkload(ctx context.Context, w *kinds.WorkloadRow, seen
 	}
 	if isStable {
 		progress += "; settling for " + figure.Age(needed)
+		t.counted.IsSettling = true
 	}
 	t.setProgress(progress)
 

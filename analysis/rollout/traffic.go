@@ -135,6 +135,8 @@ func (t *tracker) isNew(ctx context.Context, f *diagnosis.Fault) bool {
 	hasAppeared := !t.traffic.atFirst.Has(f.ID()+f.Cause) && !beganBefore
 
 	switch {
+	case t.IsAlone:
+		return hasAppeared
 	case hasAppeared, f.Created.After(release):
 		return true
 	case f.Reason.Outlook != diagnosis.Definite: // a release rewrites the labels of all its objects, which breaks none
