@@ -29,8 +29,9 @@ const (
 	unobservedAfter = 30 * time.Second
 )
 
-// The states of an incident that is no longer listed as a fault.
+// The states of a row that is no fault: not yet, or no longer.
 const (
+	Starting   = "starting"
 	Resolved   = "resolved"
 	Recovering = "recovering"
 	Unread     = "unknown"

@@ -117,11 +117,14 @@ func (v *Incidents) Feed(q feed.Query) *feed.Feed {
 	return v.FeedWithEnded(q)
 }
 
-// FeedWithEnded is [Incidents.Feed] with the rows of [Incidents.Ended].
+// FeedWithEnded is [Incidents.Feed] with the rows of [Incidents.Starting] and [Incidents.Ended].
 func (v *Incidents) FeedWithEnded(q feed.Query) *feed.Feed { return v.search.asked.Feed(q) }
 
 // Ended returns a row for each incident of the last 30 minutes that is no longer open. They are few, and must not be modified.
 func (v *Incidents) Ended() []*Entry { return ptr.Deref(v.search.ended.Load(), nil) }
+
+// Starting returns a row for each workload whose pods run but are not ready, and still have time. They must not be modified.
+func (v *Incidents) Starting() []*Entry { return ptr.Deref(v.search.starting.Load(), nil) }
 
 // Afresh has everything read again that is not watched, logs as far as their limit allows.
 func (v *Incidents) Afresh() {

@@ -31,6 +31,7 @@ type search struct {
 	examined   atomic.Int64            // the run in which all faults have had their turn
 	unreadLogs atomic.Int64
 	ended      atomic.Pointer[[]*Entry]
+	starting   atomic.Pointer[[]*Entry]
 
 	unreviewed  atomic.Pointer[coverage.Gap]
 	looking     sync.Mutex // guards regressions
@@ -110,8 +111,14 @@ func (s *search) Each(in watchers.Inputs, put func(*Entry)) {
 		ended = s.ledger.ended(members)
 	}
 
+	starting := s.listStarting(members)
+	ended = slices.DeleteFunc(ended, func(e *Entry) bool {
+		return slices.ContainsFunc(starting, func(other *Entry) bool { return other.ID() == e.ID() })
+	})
+
 	s.ended.Store(&ended)
-	for _, entry := range ended {
+	s.starting.Store(&starting)
+	for _, entry := range slices.Concat(starting, ended) {
 		put(entry)
 	}
 }

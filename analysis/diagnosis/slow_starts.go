@@ -2,7 +2,10 @@ package diagnosis
 
 import (
 	"context"
+	"math"
 	"slices"
+
+	"fathom/internal/finding"
 )
 
 // mostSlowStarts leaves most of the budget for logs to the faults.
@@ -21,4 +24,31 @@ func (s *search) findDoomedStarts(ctx context.Context, changed func()) (doomed [
 	s.examiner.examineAll(ctx, s.cluster, due[:min(len(due), mostSlowStarts, max(0, s.examiner.budget(s.cluster)))], changed)
 
 	return slices.DeleteFunc(slow, func(f *Fault) bool { return !s.examiner.lookupOrNone(f).NeedsChange })
+}
+
+// listStarting returns a row for each slow start that is no fault yet. Without them, a workload that has had no ready pod
+// for minutes would look like an all-clear.
+func (s *search) listStarting(members []*member) (rows []*Entry) {
+	slow := s.SlowStarts()
+
+	for _, f := range slow[:min(len(slow), mostEnded)] {
+		if !slices.ContainsFunc(members, func(m *member) bool { return m.ID() == f.ID() }) {
+			rows = append(rows, asStarting(link([]*Fault{f}, s.examiner.lookup)[0].Entry))
+		}
+	}
+
+	return rows
+}
+
+func asStarting(suspected *Entry) *Entry {
+	const beforeEnded = math.MaxInt64 / 2
+
+	entry, fault := new(*suspected), new(*suspected.Fault)
+	entry.Fault, entry.Ending, entry.was = fault, Ending{State: Starting}, []*Entry{suspected}
+	entry.maskedWhy = sentences(suspected.why(), "This is no fault while the pods have time to start.")
+	entry.Affected, entry.Order.Number = 0, beforeEnded
+
+	fault.Verdict = finding.Verdict{Health: finding.Progressing, Finding: finding.Finding{Cause: Starting, Why: fault.Why, Since: fault.Since}}
+
+	return entry
 }

@@ -29,7 +29,7 @@ func CanTakeBack(e *diagnosis.Entry) bool {
 // TakeBack opens the confirmation that takes back a fault's suspect, and follows the faulty workload afterwards.
 func TakeBack(env *views.Env, e *diagnosis.Entry) tea.Cmd {
 	if !e.IsOpen() {
-		return views.Toast("this incident is no longer open", true)
+		return views.Toast("this row is no open incident", true)
 	}
 
 	confirm := env.Go(views.Job{What: "looking for the suspect", Awaited: "the history of " + e.Name}, func(ctx context.Context) tea.Msg {

@@ -68,7 +68,7 @@ func signOf(th *theme.Theme, e *diagnosis.Entry) string {
 	switch e.Ending.State {
 	case diagnosis.Resolved:
 		return string(th.Glyphs().Good)
-	case diagnosis.Recovering:
+	case diagnosis.Recovering, diagnosis.Starting:
 		return string(th.Glyphs().Info)
 	case diagnosis.Unread:
 		return string(th.Glyphs().Unknown)
@@ -144,7 +144,7 @@ func whyColumn() list.Column {
 // describeEntry is for the lines below the list.
 func describeEntry(row feed.Row) list.Whole {
 	e := row.(*diagnosis.Entry)
-	whole := list.Whole{Title: diagnosis.Describe(e.ObjectName()) + ": " + e.Cause + kube.Victims(e).Suffix(), Text: e.Sentences()}
+	whole := list.Whole{Title: diagnosis.Describe(e.ObjectName()) + ": " + kube.FaultRowOf(e, "").Cause + kube.Victims(e).Suffix(), Text: e.Sentences()}
 
 	if age := time.Since(e.Examined); e.Log != "" && age > 2*time.Minute { // it could not be refreshed
 		whole.Title += " (log read " + figure.Age(age) + " ago)"

@@ -1,6 +1,8 @@
 package diagnose
 
 import (
+	"slices"
+
 	"fathom/analysis/diagnosis"
 	"fathom/internal/figure"
 	"fathom/views/kube"
@@ -14,14 +16,19 @@ type withEnded struct{ *diagnosis.Incidents }
 func (s withEnded) Feed(q feed.Query) *feed.Feed { return s.FeedWithEnded(q) }
 
 // endedRows counts the rows that are no faults.
-type endedRows struct{ total, shown, resolved int }
+type endedRows struct{ total, shown, starting, resolved int }
 
 func (p *faultList) countEnded(view withEnded) (n endedRows) {
-	for _, ended := range view.Ended() {
+	for _, ended := range slices.Concat(view.Starting(), view.Ended()) {
 		n.total++
 
 		if i, ok := p.Shown.Find(ended.ID()); ok && !p.Shown.Row(i).(*diagnosis.Entry).IsOpen() {
-			if n.shown++; ended.Ending.State == diagnosis.Resolved {
+			n.shown++
+
+			switch ended.Ending.State {
+			case diagnosis.Starting:
+				n.starting++
+			case diagnosis.Resolved:
 				n.resolved++
 			}
 		}
@@ -30,7 +37,7 @@ func (p *faultList) countEnded(view withEnded) (n endedRows) {
 	return n
 }
 
-// describeCount counts only open faults, and names the resolved ones apart.
+// describeCount counts only open faults, and names the other rows apart.
 func (p *faultList) describeCount() string {
 	shown, total := p.Shown.Len()-p.ended.shown, p.Shown.Total-p.ended.total
 
@@ -45,6 +52,9 @@ func (p *faultList) describeCount() string {
 		count += " (+" + figure.Plural(total-shown, "victim") + ")"
 	}
 
+	if p.ended.starting > 0 {
+		count = kube.JoinWith(count, ", ", figure.Count(p.ended.starting)+" starting")
+	}
 	if p.ended.resolved > 0 {
 		count = kube.JoinWith(count, ", ", figure.Count(p.ended.resolved)+" resolved")
 	}

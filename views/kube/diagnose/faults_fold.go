@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"fmt"
+	"slices"
 
 	tea "charm.land/bubbletea/v2"
 
@@ -109,6 +110,15 @@ func (p *faultList) describeUnread(view *diagnosis.Incidents) (caveat coverage.C
 	if state := p.State(); view.UnreadLogs() > 0 && state.Phase == feed.Live && (state.Doing == "" || state.Refining) {
 		caveat.Mark = kube.JoinWith(caveat.Mark, ", ", figure.Plural(view.UnreadLogs(), "log")+" not read")
 		caveat.Text = kube.JoinWith(caveat.Text, " ", fmt.Sprintf("Logs of %s were not read.", figure.Plural(view.UnreadLogs(), "failing pod")))
+	}
+
+	if starting := view.Starting(); len(starting) > 0 && p.fold.printing { // on screen, they have rows
+		names := make([]string, len(starting))
+		for i, e := range starting {
+			names[i] = diagnosis.Describe(e.ObjectName())
+		}
+		slices.Sort(names)
+		caveat.Text = kube.JoinWith(caveat.Text, " ", "Not ready yet, but within the time to start: "+figure.Some(names, 3)+".")
 	}
 
 	return caveat

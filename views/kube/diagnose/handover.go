@@ -136,6 +136,7 @@ func (h *handover) writeIncident(number int, incident diagnosis.Incident) {
 	switch {
 	case row.Ending.State == diagnosis.Resolved:
 		h.line("- Seen resolved: ", stamp(row.Ending.At))
+	case row.Ending.State == diagnosis.Starting:
 	case !row.IsOpen():
 		h.line("- Last seen: ", stamp(row.Ending.LastSeen))
 	case !root.Since.IsZero():

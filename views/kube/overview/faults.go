@@ -50,9 +50,9 @@ func (f *frame) faultsPanel() *panel {
 	case st.Phase == feed.Live && st.Doing != "":
 		p.note = f.noted("", "still reading: "+st.Doing)
 	case st.Partial && all.Len() > 0:
-		p.note = f.noted("", kube.JoinWith("partial results", ", ", f.noteUnreadLogs()))
+		p.note = f.noted("", kube.JoinWith("partial results", ", ", f.noteMore()))
 	default:
-		p.note = f.noted(aged(st, f.now), f.noteUnreadLogs())
+		p.note = f.noted(aged(st, f.now), f.noteMore())
 	}
 	if all.Len() == 0 {
 		l := entries{f: f, n: 1, at: func(int) entry { return f.noFaults() }, widths: []int{0}}
@@ -84,13 +84,20 @@ func (f *frame) faultsPanel() *panel {
 	return p
 }
 
-// noteUnreadLogs says where a crash has more than its exit code. Nobody has asked the overview to read logs.
-func (f *frame) noteUnreadLogs() string {
-	if f.unreadLogs == 0 {
-		return ""
+// noteMore says what only :faults has. Nobody has asked the overview to read logs.
+func (f *frame) noteMore() string {
+	var notes []string
+	if f.starting > 0 {
+		notes = append(notes, figure.Count(f.starting)+" starting")
+	}
+	if f.unreadLogs > 0 {
+		notes = append(notes, figure.Plural(f.unreadLogs, "log")+" not read")
 	}
 
-	return figure.Plural(f.unreadLogs, "log") + " not read: :faults"
+	if len(notes) == 0 {
+		return ""
+	}
+	return strings.Join(notes, ", ") + ": :faults"
 }
 
 // paintFaults draws a [kube.FaultRow] for each, and the sentences of the selected one in the rows that are left.

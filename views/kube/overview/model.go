@@ -32,6 +32,7 @@ type data struct {
 	pic        *watchers.DerivedSnapshot[picture]
 	faults     *feed.Snapshot
 	unreadLogs int                                    // of failing pods
+	starting   int                                    // workloads that are no fault yet
 	workloads  [len(workloadResources)]*feed.Snapshot // nil unless they are listed
 	usage      *metrics.Usages                        // of the nodes if the whole cluster is shown, otherwise of the pods
 	history    metrics.History                        // of the same

@@ -163,8 +163,8 @@ func (p *overview) Sync() bool {
 			take(&d.plane, plane, &changed)
 		}
 		take(&d.faults, s.faults.Snapshot(), &changed)
-		if unread := p.search.UnreadLogs(); unread != d.unreadLogs {
-			d.unreadLogs, changed = unread, true
+		if unread, starting := p.search.UnreadLogs(), len(p.search.Starting()); unread != d.unreadLogs || starting != d.starting {
+			d.unreadLogs, d.starting, changed = unread, starting, true
 		}
 		if d.listsWorkloads() {
 			s.openWorkloads(p.env.Diagnosis(), d.namespace)
