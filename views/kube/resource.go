@@ -116,7 +116,7 @@ func (k *Kind) columns(now func() time.Time) []list.Column {
 	switch taken := slices.ContainsFunc(cols, func(c list.Column) bool { return c.Key == "verdict" }); {
 	case taken || !diagnosis.Judged(k.Resource):
 	case kinds.Of(k.GVR) == nil:
-		cols = append(slices.Insert(cols, len(cols)-len(k.Columns), verdictColumn()), reasonColumn())
+		cols = append(slices.Insert(cols, len(cols)-len(k.Columns), verdictColumn()), problemColumn().WithPriority(4).OnScreen())
 	default:
 		cols = append(cols, VerdictField(func(r feed.Row) finding.Verdict { return verdictOf(r, now()) }))
 	}

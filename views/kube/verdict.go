@@ -74,15 +74,21 @@ func VerdictWord(v finding.Verdict) string {
 	return cmp.Or(v.Cause, v.Health.String())
 }
 
-// problemColumn has the evidence for a verdict.
+// problemColumn has the evidence for a verdict. A fault leads with its cause, which a narrow column still shows.
 func problemColumn() list.Column {
-	return list.Word("PROBLEM", "problem", func(r feed.Row) string { return Problem(kinds.VerdictOf(r)) }).Flex().WithMin(16).Long()
-}
+	c := list.Word("PROBLEM", "problem", func(r feed.Row) string { return JoinWith(Problem(kinds.VerdictOf(r)), " ", kinds.VerdictOf(r).Next) })
+	c.Printed = func(r feed.Row) string { return Problem(kinds.VerdictOf(r)) }
+	c.Drawn = func(r feed.Row) string {
+		v := kinds.VerdictOf(r)
+		if !v.Health.IsFault() {
+			return v.Why // the verdict says what was not measured
+		}
 
-// reasonColumn goes with [verdictColumn], which already says what was not measured. It gives way to the server's columns.
-func reasonColumn() list.Column {
-	c := list.Word("PROBLEM", "problem", func(r feed.Row) string { return kinds.VerdictOf(r).Why }).Flex().WithMin(16).Long().WithPriority(4)
-	return c.JSON(func(r feed.Row) any { return Problem(kinds.VerdictOf(r)) }).OnScreen()
+		text, _ := c.Cell(r, time.Time{})
+		return JoinWith(v.Cause, ": ", text)
+	}
+
+	return c.Flex().WithMin(16).Long()
 }
 
 // Problem returns the reason for a verdict, and what could not be measured for it.

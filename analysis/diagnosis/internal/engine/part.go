@@ -143,7 +143,7 @@ func WithLostNodes(all []*rules.Fault) []*rules.Fault {
 			why = why.And(rules.Reason{Why: "Workloads down: " + figure.Some(slices.Sorted(slices.Values(down)), 5) + "."})
 		}
 		if weak := names[finding.Degraded]; len(weak) > 0 {
-			why = why.And(rules.Reason{Why: "Workloads degraded: " + figure.Some(slices.Sorted(slices.Values(weak)), 3) + "."})
+			why = why.And(rules.Reason{Why: "Workloads degraded: " + figure.Some(slices.Sorted(slices.Values(weak)), 5) + "."})
 		}
 		all[i] = f.Restated(why, f.Severity)
 		all[i].Affects = affected

@@ -183,7 +183,7 @@ func unbound(o *unstructured.Unstructured, of kinds.Resource) *rules.Reason {
 		r.Short = "PVC not provisioned (StorageClass " + class + ")"
 		r.Silent = "The provisioner for StorageClass " + class
 		if by := o.GetAnnotations()[rules.ProvisionerAnnotation]; by != "" {
-			r.Silent = "Provisioner " + by
+			r.Silent, r.Next = "Provisioner "+by, "Check that the provisioner is installed and running."
 		}
 		return r
 	}
