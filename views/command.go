@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -159,6 +160,10 @@ func (c *Catalog) there(source, command string) tea.Cmd {
 
 // Resolve implements pane.Opener: "pods", "po shop", "deploy -A /web", "po app=web", "keys /registry/pods", "etcd leases", "vm".
 func (c *Catalog) Resolve(line, namespace string) (pane.Ref, error) {
+	if _, err := netip.ParseAddr(strings.TrimSpace(line)); err == nil {
+		line = "find " + line
+	}
+
 	cmd := c.parse(line)
 	if r, ok, err := c.resolveObject(line, cmd, namespace); ok || err != nil {
 		return r, err

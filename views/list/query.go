@@ -218,7 +218,7 @@ func (p *Pane) setFilter(expr string, typing bool) error {
 	if err != nil {
 		return err
 	}
-	f, err := filter.ParseRows(expr)
+	f, err := filter.ParseRows(withoutKind(expr, p.decl.One))
 	f.Begun = typing && p.mayGoOn(f)
 	if err != nil || f.String() == p.Expr.String() && f.Begun == p.Expr.Begun {
 		return err
@@ -238,6 +238,16 @@ func (p *Pane) setFilter(expr string, typing bool) error {
 	p.filtered = fmt.Sprint(p.tag + 1) // the tag of the next query
 	p.requery(narrows)
 	return nil
+}
+
+// withoutKind takes a name as kubectl prints it: pod/web-1, deployment.apps/web.
+func withoutKind(expr, kind string) string {
+	prefix, name, _ := strings.Cut(expr, "/")
+	if pasted, _, _ := strings.Cut(prefix, "."); name != "" && kind != "" && pasted == kind {
+		return name
+	}
+
+	return expr
 }
 
 // asOfLasts is how long a query is valid if its filter or order depends on the time.

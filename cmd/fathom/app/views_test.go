@@ -162,6 +162,14 @@ func TestWideViews(t *testing.T) {
 	}
 }
 
+func TestAnIPAddressOpensFind(t *testing.T) {
+	for _, address := range []string{"10.0.3.7", "fd00::7"} {
+		if r, err := emptyCatalog().Resolve(address, "default"); err != nil || r.View != "find" || r.Filter != address {
+			t.Errorf(":%s opens %q with %q (%v)", address, r.View, r.Filter, err)
+		}
+	}
+}
+
 // Everything that is typed after a view is used, or refused with a correction.
 func TestResolveArguments(t *testing.T) {
 	c := emptyCatalog()

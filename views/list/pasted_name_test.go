@@ -1,0 +1,17 @@
+package list
+
+import "testing"
+
+func TestFilterTakesANameAsKubectlPrintsIt(t *testing.T) {
+	for _, c := range []struct{ kind, typed, want string }{
+		{"pod", "pod/web-1", "web-1"},
+		{"deployment", "deployment.apps/web", "web"},
+		{"pod", "shop/web-1", "shop/web-1"},
+		{"pod", "pod/", "pod/"},
+		{"", "/healthz", "/healthz"},
+	} {
+		if got := withoutKind(c.typed, c.kind); got != c.want {
+			t.Errorf("%q among %ss: %q, want %q", c.typed, c.kind, got, c.want)
+		}
+	}
+}
