@@ -285,6 +285,7 @@ func podKeys(t testing.TB) *keymap.Map {
 		{keymap.Objects, "Objects", "object.describe", "d", "describe", true, false, false},
 		{keymap.Objects, "Objects", "object.key", "K", "the object's etcd key", false, false, false},
 		{keymap.Objects, "Objects", "object.cross-check", "V", "compare etcd with the API server", false, false, false},
+		{keymap.Objects, "Objects", "object.compare", "=", "compare two objects", false, false, false},
 		{keymap.Objects, "Objects", "object.copy-name", "c", "copy the name", false, false, false},
 		{"value", "Value of a key", "text.reveal", "x", "reveal the next masked value for 30 s", true, false, true},
 	} {

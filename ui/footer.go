@@ -90,6 +90,8 @@ func (m *Model) shortHelp(b keymap.Binding) string {
 	switch l := m.currentLayout(); {
 	case b.Intent == focusIntent:
 		return "pane"
+	case b.Intent == compareIntent:
+		return "compare"
 	case b.Intent == forwardIntent:
 		return "etcd"
 	case b.Intent == tabIntent:
@@ -115,6 +117,9 @@ func drawHint(a draw.Area, x int, key, help string) (next int) {
 // restoreIntent is the only change that can be made from a saved state.
 const restoreIntent = "objects.restore"
 
+// compareIntent is offered while one or two rows are marked.
+const compareIntent = "object.compare"
+
 // usableHints returns the keys for the footer, the most useful first.
 func (m *Model) usableHints(scopes []keymap.Scope) []keymap.Binding {
 	var suggested []keymap.Intent
@@ -123,6 +128,9 @@ func (m *Model) usableHints(scopes []keymap.Scope) []keymap.Binding {
 		suggested = append(suggested, restoreIntent)
 	} else if s, ok := m.pane().(pane.Suggester); ok {
 		suggested = append(suggested, s.Suggests())
+	}
+	if p := m.pane(); p != nil && p.Title().Marks > 0 && p.Title().Marks <= 2 {
+		suggested = append(suggested, compareIntent)
 	}
 	for _, scope := range scopes {
 		if intent, ok := leadingHints[scope]; ok {

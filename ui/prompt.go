@@ -354,7 +354,11 @@ func (p *prompt) draw(m *Model, a draw.Area) {
 	case p.filter == nil:
 		drawCompletions(a, x, 0, p.input.Value(), p.complete)
 	case p.filter != nil && empty:
-		a.Text(x+1, 0, theme.Dim, safe.Lit("text, regexp, !not, status=crash, cpu>80%, -l label=value, -f fuzzy"))
+		hint := safe.Lit("text, regexp, !not, status=crash, cpu>80%, -l label=value, -f fuzzy")
+		if hinter, ok := p.filter.(pane.FilterHinter); ok {
+			hint = hinter.FilterHint()
+		}
+		a.Text(x+1, 0, theme.Dim, hint)
 	}
 }
 

@@ -60,6 +60,9 @@ type Filterer interface {
 	SetFilter(expr string) error
 }
 
+// FilterHinter is a Filterer whose expressions are not those of a list.
+type FilterHinter interface{ FilterHint() safe.Text }
+
 // Querier is a pane that filters, sorts or searches in the background. Keys are held until it shows the result.
 type Querier interface{ IsQueryPending() bool }
 

@@ -10,6 +10,7 @@ import (
 
 	"fathom/internal/figure"
 	"fathom/internal/logline"
+	"fathom/internal/safe"
 	"fathom/ui/text"
 	"fathom/views/filter"
 	"fathom/views/list"
@@ -224,4 +225,9 @@ func (c *condition) matchField(field logline.Field, exists bool) bool {
 
 	order, ok := field.Compare(c.quantity)
 	return ok && c.numeric && list.Holds(c.op, order)
+}
+
+// FilterHint implements pane.FilterHinter.
+func (*logsPane) FilterHint() safe.Text {
+	return safe.Lit("text, regexp, !not, level>=error, user=42, took>500ms")
 }
