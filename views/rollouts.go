@@ -11,6 +11,7 @@ import (
 
 	"fathom/actions"
 	"fathom/analysis/rollout"
+	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/theme"
 	"fathom/ui/pane"
@@ -110,7 +111,7 @@ func (s *RolloutState) Outcome() (string, theme.Style) {
 	case s.End.Outcome != rollout.Complete:
 		return string(s.End.Outcome), theme.Warn
 	case len(s.End.Warnings) > 0:
-		return "has warnings", theme.Warn
+		return "complete, " + figure.Plural(len(s.End.Warnings), "warning"), theme.Warn
 	default:
 		return string(s.End.Outcome), theme.Good
 	}
@@ -158,7 +159,7 @@ func (r *Rollout) status() pane.SessionStatus {
 	if s.Summary != "" {
 		status.Text += "; " + s.Summary
 	}
-	status.Badge.Text = "started"
+	status.Badge.Text = "following"
 	if s.Total > 0 {
 		status.Badge.Text = fmt.Sprintf("%d/%d", s.Done, s.Total)
 	}
@@ -167,6 +168,8 @@ func (r *Rollout) status() pane.SessionStatus {
 		status.Badge.Text += " held up"
 	case s.IsSettling:
 		status.Badge.Text += " settling"
+	case s.Total > 0 && r.target.Of.GVR != kinds.Jobs(): // READY in the list also counts old pods
+		status.Badge.Text += " new"
 	}
 
 	return status

@@ -16,10 +16,10 @@ func TestOutcomeStaysUntilItHasBeenSeen(t *testing.T) {
 		badge                   string
 		goesWithKey, goesIfOpen bool
 	}{
-		{nil, "2/3", false, false},
+		{nil, "2/3 new", false, false},
 		{&rollout.Step{Outcome: rollout.Complete, Time: time.Now().Add(time.Minute)}, "complete", false, true},
 		{&rollout.Step{Outcome: rollout.Complete, Time: earlier}, "complete", true, true},
-		{&rollout.Step{Outcome: rollout.Complete, Time: earlier, Warnings: []string{"a port"}}, "has warnings", false, true},
+		{&rollout.Step{Outcome: rollout.Complete, Time: earlier, Warnings: []string{"a port"}}, "complete, 1 warning", false, true},
 		{&rollout.Step{Outcome: rollout.Failed, Time: earlier}, "failed", false, true},
 	} {
 		r := &Rollout{}
