@@ -66,6 +66,7 @@ func TestClaimLeadsWithItsUsage(t *testing.T) {
 				<-time.After(10 * time.Second) // of the bubble's clock
 				synced(t, p, 1)
 				testviews.MustSay(t, testviews.Frame(p, 78, 20), c.cell)
+				testviews.MustSay(t, testviews.Frame(p, 200, 20), c.problem)
 
 				if state := p.State(); state.Partial {
 					t.Errorf("the list is incomplete: %s", state.Why)

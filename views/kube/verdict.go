@@ -49,7 +49,7 @@ func statusColumn[R feed.Row](title, key string, word func(R) string) list.Colum
 
 // verdictColumn is for kinds that have no status in a word. Printed tables do not have it, so that they stay those of kubectl.
 func verdictColumn() list.Column {
-	c := statusColumn("VERDICT", "verdict", func(r feed.Row) string { return verdictWithFact(kinds.VerdictOf(r)) }).WithWidth(13).WithMax(24)
+	c := statusColumn("VERDICT", "verdict", func(r feed.Row) string { return verdictWithFact(kinds.VerdictOf(r)) }).WithWidth(24).WithMin(13)
 	return c.JSON(func(r feed.Row) any { return kinds.VerdictOf(r).Health.String() }).OnScreen()
 }
 

@@ -120,6 +120,9 @@ func (p *Pane) whole(r feed.Row) Whole {
 		c := &p.decl.Columns[i]
 
 		shown, whole := p.Table.Shows(slices.IndexFunc(p.cols, func(o Column) bool { return o.Key == c.Key }))
+		if isLeftOut := c.long && c.Drawn != nil && c.Drawn(r) == ""; isLeftOut {
+			whole = false
+		}
 		if c.Data || c.beside || whole || !shown && !c.long {
 			continue
 		}
