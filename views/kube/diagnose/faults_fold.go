@@ -112,7 +112,8 @@ func (p *faultList) describeUnread(view *diagnosis.Incidents) (caveat coverage.C
 		caveat.Text = kube.JoinWith(caveat.Text, " ", fmt.Sprintf("Logs of %s were not read.", figure.Plural(view.UnreadLogs(), "failing pod")))
 	}
 
-	if isNamespaced := p.Opened.Namespace != pane.AllNamespaces || p.State().SomeNamespaces; isNamespaced && !p.fold.printing {
+	isNamespaced := p.Opened.Namespace != pane.AllNamespaces || p.State().SomeNamespaces
+	if isNamespaced && !p.fold.printing {
 		caveat.Text = kube.JoinWith(caveat.Text, " ", "Nodes and other cluster-scoped objects are checked only with -A, and if you may list them.")
 	}
 
