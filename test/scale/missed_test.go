@@ -4,7 +4,7 @@ package scale
 
 import "time"
 
-// The targets that fathom misses with 50,000 pods, always or in some runs. Each limit is the latest figure plus its noise.
+// The targets that fathom misses with 50,000 pods, always or in some runs. Each limit is the figure at 2 GHz plus its noise.
 // docs/dev/performance.md has both, under "Missed targets".
 var (
 	churnCPUGoal    = goal[float64]{target: 10, limit: 14.5} // percent of a core
