@@ -218,7 +218,7 @@ func (p *Pane) setFilter(expr string, typing bool) error {
 	if err != nil {
 		return err
 	}
-	f, err := filter.ParseRows(withoutKind(expr, p.decl.One))
+	f, err := filter.ParseRows(withoutKind(expr, p.decl.One, p.decl.Group))
 	f.Begun = typing && p.mayGoOn(f)
 	if err != nil || f.String() == p.Expr.String() && f.Begun == p.Expr.Begun {
 		return err
@@ -241,9 +241,11 @@ func (p *Pane) setFilter(expr string, typing bool) error {
 }
 
 // withoutKind takes a name as kubectl prints it: pod/web-1, deployment.apps/web.
-func withoutKind(expr, kind string) string {
+// A label such as node.kubernetes.io/instance-type only begins like one.
+func withoutKind(expr, kind, group string) string {
 	prefix, name, _ := strings.Cut(expr, "/")
-	if pasted, _, _ := strings.Cut(prefix, "."); name != "" && kind != "" && pasted == kind {
+	isKind := kind != "" && strings.TrimSuffix(prefix, "."+group) == kind
+	if isKind && name != "" && !strings.ContainsAny(name, "=<>") {
 		return name
 	}
 
