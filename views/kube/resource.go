@@ -80,6 +80,7 @@ func NewResource(env *views.Env, r pane.Ref, k Kind, listed bool) (*Resource, er
 	p.Pane, err = list.New(env, r, list.Spec{
 		Above: func(a draw.Area) int { return p.above(a) },
 		One:   strings.ToLower(k.Kind),
+		Group: k.GVR.Group,
 		Told:  told, Columns: k.columns(env.AsOf), Sort: k.Sort, Desc: k.Desc,
 		Rows:         rows,
 		ExplainsGaps: true,
@@ -116,14 +117,18 @@ func (k *Kind) columns(now func() time.Time) []list.Column {
 	switch taken := slices.ContainsFunc(cols, func(c list.Column) bool { return c.Key == "verdict" }); {
 	case taken || !diagnosis.Judged(k.Resource):
 	case kinds.Of(k.GVR) == nil:
-		cols = append(slices.Insert(cols, len(cols)-len(k.Columns), verdictColumn()), problemColumn().WithPriority(4).OnScreen())
+		cols = slices.Insert(cols, len(cols)-len(k.Columns), verdictColumn())
+		if !hasReason(cols) {
+			reason := problemColumn().WithPriority(4).OnScreen()
+			reason.Unsearched = true // scripts filter by the server's columns
+			cols = append(cols, reason)
+		}
 	default:
 		cols = append(cols, VerdictField(func(r feed.Row) finding.Verdict { return verdictOf(r, now()) }))
 	}
 
 	// A pod's reason takes its events, which its list does not read.
-	hasReason := slices.ContainsFunc(cols, func(c list.Column) bool { return c.Key == "problem" })
-	if diagnosis.Judged(k.Resource) && !hasReason && k.GVR != kinds.Pods() {
+	if diagnosis.Judged(k.Resource) && !hasReason(cols) && k.GVR != kinds.Pods() {
 		cols = append(cols, list.Data("problem", func(r feed.Row) any { return Problem(verdictOf(r, now())) }))
 	}
 

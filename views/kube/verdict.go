@@ -2,6 +2,7 @@ package kube
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"fathom/analysis/diagnosis"
@@ -78,6 +79,7 @@ func VerdictWord(v finding.Verdict) string {
 func problemColumn() list.Column {
 	c := list.Word("PROBLEM", "problem", func(r feed.Row) string { return JoinWith(Problem(kinds.VerdictOf(r)), " ", kinds.VerdictOf(r).Next) })
 	c.Printed = func(r feed.Row) string { return Problem(kinds.VerdictOf(r)) }
+	c.Text = func(b []byte, r feed.Row) []byte { return append(b, c.Printed(r)...) }
 	c.Drawn = func(r feed.Row) string {
 		v := kinds.VerdictOf(r)
 		if !v.Health.IsFault() {
@@ -89,6 +91,10 @@ func problemColumn() list.Column {
 	}
 
 	return c.Flex().WithMin(16).Long()
+}
+
+func hasReason(columns []list.Column) bool {
+	return slices.ContainsFunc(columns, func(c list.Column) bool { return c.Key == "problem" })
 }
 
 // Problem returns the reason for a verdict, and what could not be measured for it.
