@@ -26,10 +26,10 @@ import (
 // Spec declares a view of rows. Every list also has a filter, sorting, marks, wide columns, mouse support, and can be printed as a table
 // and as JSON. A view that shows more than rows embeds its [Pane].
 type Spec struct {
-	Group   string // the API group, if the rows are objects of the kind One
 	Name    string // in the title; the name of the view if empty
 	Scope   string // in the title, next to the name: "etcd"
 	One     string // what a row is called in sentences; "row" if empty
+	Group   string // the API group, if the rows are objects of the kind One
 	Columns []Column
 	Sort    string // key of the column by which the rows are sorted at first; if empty, they are in Order
 	Desc    bool
