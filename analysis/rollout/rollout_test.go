@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -69,18 +70,16 @@ func play(t *testing.T, states []txtar.File, args []string) string {
 	}
 
 	var out strings.Builder
-	report := func(step Step) { // the order of goroutines decides in which look a change is first seen
-		fmt.Fprintln(&out, time.Since(w.began).Truncate(10*time.Second), step.Text())
-	}
+	var steps []Step
+	report := func(step Step) { steps = append(steps, step) }
 
 	service := diagnosis.New(watchers.NewHubOf(group, w, watchers.Options{}), nil)
 	if args[0] == "release" {
-		var steps []Step
-		followRelease(ctx, t, service, func(step Step) { steps = append(steps, step) })
+		followRelease(ctx, t, service, report)
 
 		slices.SortStableFunc(steps, func(a, b Step) int { return strings.Compare(a.Kind, b.Kind) }) // each has a goroutine of its own
 		for _, step := range slices.DeleteFunc(steps, func(step Step) bool { return step.Type == Progress }) {
-			fmt.Fprintln(&out, step.Time.Sub(w.began).Truncate(10*time.Second), step.Kind, step.Text())
+			fmt.Fprintln(&out, w.periodOf(step), step.Kind, step.Text())
 		}
 		return out.String()
 	}
@@ -92,7 +91,9 @@ func play(t *testing.T, states []txtar.File, args []string) string {
 	}
 	end := Follow(ctx, service, target, DefaultSettle, report)
 
-	report(end)
+	for _, step := range append(w.withProgressFirst(steps), end) {
+		fmt.Fprintln(&out, w.periodOf(step), step.Text())
+	}
 	for _, link := range end.Chain {
 		fmt.Fprintf(&out, "  %s: %s %q\n", link.Object, link.Why, link.Log)
 	}
@@ -101,6 +102,26 @@ func play(t *testing.T, states []txtar.File, args []string) string {
 	}
 
 	return out.String()
+}
+
+// periodOf is coarse, because the order of goroutines decides in which look a change is first seen.
+func (w *world) periodOf(step Step) time.Duration {
+	return step.Time.Sub(w.began).Truncate(10 * time.Second)
+}
+
+// withProgressFirst orders the steps of each period. Progress comes from the watch and the others from the diagnosis, and
+// either may see a change one look before the other.
+func (w *world) withProgressFirst(steps []Step) []Step {
+	rank := func(step Step) int {
+		if step.Type == Progress {
+			return 0
+		}
+		return 1
+	}
+
+	return slices.SortedStableFunc(slices.Values(steps), func(a, b Step) int {
+		return cmp.Or(cmp.Compare(w.periodOf(a), w.periodOf(b)), cmp.Compare(rank(a), rank(b)))
+	})
 }
 
 func TestIsImage(t *testing.T) {
