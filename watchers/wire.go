@@ -1,6 +1,7 @@
 package watchers
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/binary"
 	"encoding/json"
@@ -96,9 +97,27 @@ func bookmark(obj []byte) (version string, end bool) {
 	return o.Metadata.ResourceVersion, end
 }
 
+// readEnvelope reads a whole response into a buffer of the size that it announces. Growing one makes more garbage than the
+// page has bytes, and a page of pods has 10 MB.
+func readEnvelope(body io.Reader) ([]byte, error) {
+	const headSize, mostTrusted = 256, 32 << 20
+
+	in := bufio.NewReader(body)
+	var data bytes.Buffer
+
+	head, err := in.Peek(headSize)
+	if err != nil && !errors.Is(err, io.EOF) { // the reader has forgotten it
+		return nil, err
+	}
+	data.Grow(headSize + int(min(encoded.AnnouncedSize(head), mostTrusted)) + bytes.MinRead)
+
+	_, err = data.ReadFrom(in)
+	return data.Bytes(), err
+}
+
 // readList reads a list of objects in protobuf and calls take with each, without its envelope.
 func readList(body io.Reader, take func(obj []byte) error) (m metav1.ListMeta, err error) {
-	data, err := io.ReadAll(body)
+	data, err := readEnvelope(body)
 	if err != nil {
 		return m, err
 	}

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"io"
 	"math/rand/v2"
 	"reflect"
 	"strings"
 	"testing"
+	"testing/iotest"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -84,6 +86,26 @@ func TestWatchesAndListsOnTheWire(t *testing.T) {
 	}
 	if names != "ADDED pod-1 DELETED pod-2 " {
 		t.Errorf("events %s", names)
+	}
+}
+
+func TestPageIsReadWithoutGrowingItsBuffer(t *testing.T) {
+	list := &corev1.PodList{}
+	for i := range 100 {
+		list.Items = append(list.Items, *testobject.BigPod(i))
+	}
+	page := testobject.Encoded(t, "PodList", "", list)
+
+	data, err := readEnvelope(iotest.HalfReader(bytes.NewReader(page)))
+	if spare := cap(data) - len(data); err != nil || !bytes.Equal(data, page) || spare > 10<<10 {
+		t.Errorf("read %d of %d bytes, with room for %d more: %v", len(data), len(page), spare, err)
+	}
+
+	for _, n := range []int{10, len(page) / 2} {
+		torn := io.MultiReader(bytes.NewReader(page[:n]), iotest.ErrReader(io.ErrUnexpectedEOF))
+		if _, err := readEnvelope(torn); !errors.Is(err, io.ErrUnexpectedEOF) {
+			t.Errorf("after %d bytes: %v, want the connection's error", n, err)
+		}
 	}
 }
 

@@ -25,6 +25,19 @@ func KindOf(obj []byte) string {
 	return string(BytesField(BytesField(envelope, typeMetaField), kindField))
 }
 
+// AnnouncedSize returns the size of the message in an envelope of which only the beginning is there, or 0.
+func AnnouncedSize(head []byte) uint64 {
+	_, rest := Leading(bytes.TrimPrefix(head, ProtobufPrefix), typeMetaField)
+
+	field, typ, n := protowire.ConsumeTag(rest)
+	if n < 0 || field != UnknownRaw || typ != protowire.BytesType {
+		return 0
+	}
+
+	size, _ := protowire.ConsumeVarint(rest[n:]) // 0 if it is cut
+	return size
+}
+
 // WithKind returns an item of a list as an object that names its kind. Those of built-in lists do not.
 func WithKind(item []byte, apiVersion, kind string) []byte {
 	switch {
