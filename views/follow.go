@@ -12,6 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"fathom/actions"
+	"fathom/analysis/rollout"
 	"fathom/internal/figure"
 	"fathom/internal/run"
 	"fathom/internal/safe"
@@ -28,8 +29,9 @@ const (
 // followOutcomes follows what an action has begun.
 func (e *Env) followOutcomes(a actions.Action, outcomes []actions.Outcome) tea.Cmd {
 	changesOnlyTargets := !slices.ContainsFunc(outcomes, func(o actions.Outcome) bool { return len(o.Steps) > 0 })
+	change := rollout.Target{IsAlone: changesOnlyTargets, IsScaled: a.Subresource == "scale"}
 
-	all := []tea.Cmd{e.followRollouts(actions.Rollouts(outcomes), changesOnlyTargets)}
+	all := []tea.Cmd{e.followRollouts(actions.Rollouts(outcomes), change)}
 	for _, o := range outcomes {
 		if a.Follow != nil && o.Status == actions.Done {
 			all = append(all, e.followChange(o.Target, a.Follow(e.Cluster)))

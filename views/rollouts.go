@@ -24,15 +24,16 @@ var NotifyModes = []string{"off", "bell", "desktop"}
 // FollowRollouts begins a session for each workload or Job among some targets. It replaces an earlier one for the same object.
 // Call it on the UI goroutine.
 func (e *Env) FollowRollouts(targets ...actions.Target) tea.Cmd {
-	return e.followRollouts(targets, false)
+	return e.followRollouts(targets, rollout.Target{})
 }
 
-// followRollouts takes [rollout.Target.IsAlone].
-func (e *Env) followRollouts(targets []actions.Target, isAlone bool) tea.Cmd {
+// followRollouts takes from like what is known of the change.
+func (e *Env) followRollouts(targets []actions.Target, like rollout.Target) tea.Cmd {
 	var all []tea.Cmd
 	for _, t := range targets {
 		if of, ok := rollout.ResourceNamed(t.Resource + "." + t.Group); ok && e.Hub != nil {
-			all = append(all, e.followRollout(rollout.Target{Of: of, Namespace: t.Namespace, Name: t.Name, IsAlone: isAlone}))
+			like.Of, like.Namespace, like.Name = of, t.Namespace, t.Name
+			all = append(all, e.followRollout(like))
 		}
 	}
 

@@ -24,11 +24,14 @@ type comparison struct {
 func (t *tracker) isComparable() bool {
 	hasRevisions := t.Of.GVR != kinds.Jobs() && t.Of.GVR != kinds.ReplicaSets() && t.revision.object.GetGeneration() > 1
 
-	recent := justReleased
+	changed, recent := t.began, justReleased
 	if t.IsAlone {
 		recent = sameRelease
 	}
-	wasOnlyScaled := !t.revision.since.IsZero() && t.began.Sub(t.revision.since) >= recent
+	if t.IsAlone && !t.IsScaled { // both times are then the cluster's, so this machine's clock does not matter
+		changed = t.revision.written
+	}
+	wasOnlyScaled := !t.revision.since.IsZero() && changed.Sub(t.revision.since) >= recent
 
 	return hasRevisions && !wasOnlyScaled && t.isJustReleased()
 }

@@ -28,6 +28,8 @@ type Target struct {
 	Images []string
 	// IsAlone means that only the workload has just been changed, so that no earlier write belongs to this rollout.
 	IsAlone bool
+	// IsScaled means that this change went to the scale subresource, whose writes leave no time in the object.
+	IsScaled bool
 	// Masker has learned the manifests that the target is from. It may be nil.
 	Masker *mask.Exporter
 	// Observe gets the state after each look, in the tracker's goroutine. It may be nil.

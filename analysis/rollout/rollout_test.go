@@ -21,7 +21,7 @@ import (
 )
 
 // TestCases plays the files in testdata. Each section is named after a time, and has the [state] from then on. The last one
-// is named "follow TYPE [IMAGE|alone]" or "follow release", and has the steps. FATHOM_UPDATE=1 writes these; then read the difference.
+// is named "follow TYPE [IMAGE|alone|scaled]" or "follow release", and has the steps. FATHOM_UPDATE=1 writes these; then read the difference.
 func TestCases(t *testing.T) {
 	files, _ := filepath.Glob("testdata/*.txtar")
 	if len(files) == 0 {
@@ -86,8 +86,8 @@ func play(t *testing.T, states []txtar.File, args []string) string {
 
 	of, _ := ResourceNamed(args[0])
 	target := Target{Of: of, Namespace: "shop", Name: "web", Images: args[1:]}
-	if slices.Equal(target.Images, []string{"alone"}) {
-		target.Images, target.IsAlone = nil, true
+	if word := strings.Join(target.Images, " "); word == "alone" || word == "scaled" {
+		target.Images, target.IsAlone, target.IsScaled = nil, true, word == "scaled"
 	}
 	end := Follow(ctx, service, target, DefaultSettle, report)
 

@@ -33,6 +33,7 @@ type state struct {
 	Message        string // of that container
 	Restarts       int32
 	Age            metav1.Duration // of the revisions at the start
+	Written        metav1.Duration // how long before the start the Deployment was last written, by this machine's clock
 	OldPod, NewPod corev1.PodSpec  // what the templates have besides
 	Log            string
 
@@ -149,6 +150,7 @@ func (w *world) deployments(s state) []runtime.Object {
 	}
 
 	d := &appsv1.Deployment{ObjectMeta: w.meta("web", s.Revision)}
+	d.CreationTimestamp.Time = w.began.Add(-s.Written.Duration)
 	d.Spec = appsv1.DeploymentSpec{Replicas: &s.Replicas, Paused: s.Paused, Template: w.template(s, s.Revision)}
 	d.Spec.Selector = &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}
 	d.Status = appsv1.DeploymentStatus{ObservedGeneration: d.Generation, UpdatedReplicas: int32(len(s.New))}
