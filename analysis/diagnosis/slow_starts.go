@@ -5,11 +5,15 @@ import (
 	"math"
 	"slices"
 
+	"fathom/internal/figure"
 	"fathom/internal/finding"
 )
 
 // mostSlowStarts leaves most of the budget for logs to the faults.
 const mostSlowStarts = 5
+
+// mostStarting is how many slow starts get a row. Panes go through all of these whenever their list changes.
+const mostStarting = 100
 
 // findDoomedStarts returns the slow starts whose log leads to a setting, so that waiting is of no use.
 func (s *search) findDoomedStarts(ctx context.Context, changed func()) (doomed []*Fault) {
@@ -29,15 +33,22 @@ func (s *search) findDoomedStarts(ctx context.Context, changed func()) (doomed [
 // listStarting returns a row for each slow start that is no fault yet. Without them, a workload that has had no ready pod
 // for minutes would look like an all-clear.
 func (s *search) listStarting(members []*member) (rows []*Entry) {
-	slow := s.SlowStarts()
-
-	for _, f := range slow[:min(len(slow), mostEnded)] {
-		if !slices.ContainsFunc(members, func(m *member) bool { return m.ID() == f.ID() }) {
+	for _, f := range s.SlowStarts() {
+		if len(rows) < mostStarting && !slices.ContainsFunc(members, func(m *member) bool { return m.ID() == f.ID() }) {
 			rows = append(rows, asStarting(link([]*Fault{f}, s.examiner.lookup)[0].Entry))
 		}
 	}
 
 	return rows
+}
+
+// CountStarting describes a number of the rows of [Incidents.Starting], as in "3 starting".
+func CountStarting(rows int) string {
+	if rows >= mostStarting {
+		return figure.Count(rows) + "+ starting"
+	}
+
+	return figure.Count(rows) + " starting"
 }
 
 func asStarting(suspected *Entry) *Entry {

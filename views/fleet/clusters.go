@@ -3,11 +3,13 @@ package fleet
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/analysis/diagnosis"
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/keymap"
@@ -145,7 +147,18 @@ func (p *clusterList) Print(wide bool) (views.Printed, bool, error) {
 }
 
 // Doubt is for print.
-func (p *clusterList) Doubt() string { return strings.Join(p.notes, "; ") }
+func (p *clusterList) Doubt() string {
+	doubts := slices.Clone(p.notes)
+
+	for _, row := range p.rows.Rows() {
+		if cluster := row.(*clusterRow); cluster.starting > 0 {
+			doubts = append(doubts, cluster.member.Name+": "+cluster.describeStarting())
+		}
+	}
+	slices.Sort(doubts[len(p.notes):])
+
+	return strings.Join(doubts, "; ")
+}
 
 func (p *clusterList) drawNotes(a draw.Area) (height int) {
 	a = document.Padded(a)
@@ -175,6 +188,10 @@ func clusterColumns() []list.Column {
 		return status.Describe(now), status.Phase.Style()
 	}
 
+	// Scripts compare the printed text with "none", so print names the starting workloads on stderr.
+	worst := list.Styled("WORST FAULT", "worstFault", R.describeWorstAndStarting)
+	worst.Printed = func(r feed.Row) string { text, _ := r.(R).describeWorst(); return text }
+
 	return []list.Column{
 		name, state.WithWidth(11).WithMax(18).WithPriority(0),
 		list.Word("VERSION", "version", func(c R) string { return c.version }).WithWidth(8).WithMax(20).WithPriority(3),
@@ -182,7 +199,7 @@ func clusterColumns() []list.Column {
 		usageColumn("CPU", "cpuPercent", func(c R) percent { return c.cpu }),
 		usageColumn("MEM", "memoryPercent", func(c R) percent { return c.memory }),
 		list.Styled("FAULTS", "faults", R.describeFaultCount).Right().WithWidth(6).WithPriority(1),
-		list.Styled("WORST FAULT", "worstFault", R.describeWorst).Flex().WithMin(20).WithPriority(0).Long(),
+		worst.Flex().WithMin(20).WithPriority(0).Long(),
 	}
 }
 
@@ -237,6 +254,8 @@ func (c *clusterRow) describeFaultCount() (string, theme.Style) {
 	}
 }
 
+const noFault = "none"
+
 func (c *clusterRow) describeWorst() (string, theme.Style) {
 	switch {
 	case c.status.Phase != Live:
@@ -248,6 +267,20 @@ func (c *clusterRow) describeWorst() (string, theme.Style) {
 	case c.search.Partial || c.search.Phase != feed.Live:
 		return strings.TrimSuffix("none found, but not all could be read: "+c.search.Why, ": "), theme.Warn
 	default:
-		return "none", theme.Dim
+		return noFault, theme.Dim
 	}
+}
+
+func (c *clusterRow) describeStarting() string {
+	return diagnosis.CountStarting(c.starting) + ", not ready yet"
+}
+
+// describeWorstAndStarting keeps "none" from being an all-clear while a workload has no ready pod yet.
+func (c *clusterRow) describeWorstAndStarting() (string, theme.Style) {
+	text, style := c.describeWorst()
+	if text == noFault && c.starting > 0 {
+		return text + "; " + c.describeStarting(), theme.Pending
+	}
+
+	return text, style
 }

@@ -10,6 +10,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/cluster"
+	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/internal/safe"
 	"fathom/theme"
@@ -285,6 +286,7 @@ func (p *mergedList) ReadAt() (oldest time.Time) {
 // Title implements Pane.
 func (p *mergedList) Title() pane.Title {
 	title := p.Merged.Title()
+	title.Caveat = p.caveat()
 
 	for part := range p.eachPane {
 		own := pane.TitleOf(part.pane)
@@ -308,6 +310,19 @@ func (p *mergedList) Title() pane.Title {
 		title.Count += fmt.Sprintf(" and %d stale", stale)
 	}
 	return title
+}
+
+// caveat has what each cluster's own list would say in its border.
+func (p *mergedList) caveat() coverage.Caveat {
+	var marks, texts []string
+
+	for part := range p.eachPane {
+		if own := part.pane.Title().Caveat; own.Mark != "" {
+			marks, texts = append(marks, part.Name+": "+own.Mark), append(texts, part.Name+": "+own.Text)
+		}
+	}
+
+	return coverage.Caveat{Mark: strings.Join(marks, "; "), Text: strings.Join(texts, " ")}
 }
 
 func (p *mergedList) allHaveScope(scope safe.Text) bool {

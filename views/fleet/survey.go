@@ -30,6 +30,7 @@ type clusterRow struct {
 
 	search     feed.State
 	faults     int
+	starting   int // workloads that are no fault yet
 	worst      string
 	worstStyle theme.Style
 }
@@ -89,6 +90,7 @@ type survey struct {
 
 	// These are nil until the cluster has answered, so that an unreachable one costs only its heartbeat.
 	nodes, faults *feed.Feed
+	search        *diagnosis.Incidents
 	usage         func() *metrics.Usages
 	closers       []func()
 
@@ -144,13 +146,13 @@ func (s *survey) open() {
 	}
 
 	env := s.row.member.Env
-	search := kube.WatchIncidents(env, "")
-	s.faults = search.Feed(kube.WorstFaultFirst())
+	s.search = kube.WatchIncidents(env, "")
+	s.faults = s.search.Feed(kube.WorstFaultFirst())
 	s.nodes = env.Hub.Open(watchers.Key{GVR: kinds.Nodes()}, feed.Query{})
 
 	usage, stopUsage := s.meters.Usage(watchers.UsageOf{Nodes: true})
 	s.usage = usage
-	s.closers = []func(){s.faults.Close, search.Close, s.nodes.Close, stopUsage}
+	s.closers = []func(){s.faults.Close, s.search.Close, s.nodes.Close, stopUsage}
 }
 
 func (s *survey) close() {
@@ -217,6 +219,7 @@ func (s *survey) countNodes() {
 func (s *survey) findWorstFault() {
 	found := s.faults.Snapshot()
 	s.row.search, s.row.faults, s.row.worst = found.State, found.Len(), ""
+	s.row.starting = len(s.search.Starting())
 
 	if found.Len() > 0 {
 		fault := found.Row(0).(*diagnosis.Entry)

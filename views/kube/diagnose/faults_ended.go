@@ -53,7 +53,7 @@ func (p *faultList) describeCount() string {
 	}
 
 	if p.ended.starting > 0 {
-		count = kube.JoinWith(count, ", ", figure.Count(p.ended.starting)+" starting")
+		count = kube.JoinWith(count, ", ", diagnosis.CountStarting(p.ended.starting))
 	}
 	if p.ended.resolved > 0 {
 		count = kube.JoinWith(count, ", ", figure.Count(p.ended.resolved)+" resolved")

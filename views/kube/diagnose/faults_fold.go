@@ -117,12 +117,13 @@ func (p *faultList) describeUnread(view *diagnosis.Incidents) (caveat coverage.C
 		caveat.Text = kube.JoinWith(caveat.Text, " ", "Nodes and other cluster-scoped objects are checked only with -A, and if you may list them.")
 	}
 
-	if starting := view.Starting(); len(starting) > 0 && p.fold.printing { // on screen, they have rows
+	if starting := view.Starting(); len(starting) > 0 && p.fold.onlyOpen { // otherwise, they have rows
 		names := make([]string, len(starting))
 		for i, e := range starting {
 			names[i] = diagnosis.Describe(e.ObjectName())
 		}
 		slices.Sort(names)
+		caveat.Mark = kube.JoinWith(diagnosis.CountStarting(len(starting)), ", ", caveat.Mark)
 		caveat.Text = kube.JoinWith(caveat.Text, " ", "Not ready yet, but within the time to start: "+figure.Some(names, 3)+".")
 	}
 

@@ -88,7 +88,7 @@ func (f *frame) faultsPanel() *panel {
 func (f *frame) noteMore() string {
 	var notes []string
 	if f.starting > 0 {
-		notes = append(notes, figure.Count(f.starting)+" starting")
+		notes = append(notes, diagnosis.CountStarting(f.starting))
 	}
 	if f.unreadLogs > 0 {
 		notes = append(notes, figure.Plural(f.unreadLogs, "log")+" not read")
