@@ -27,7 +27,7 @@ func (e *Env) FollowRollouts(targets ...actions.Target) tea.Cmd {
 	return e.followRollouts(targets, rollout.Target{})
 }
 
-// followRollouts takes from like what is known of the change.
+// followRollouts copies like for each target. Only its fields that describe the change are set.
 func (e *Env) followRollouts(targets []actions.Target, like rollout.Target) tea.Cmd {
 	var all []tea.Cmd
 	for _, t := range targets {

@@ -3,6 +3,7 @@ package rollout
 import (
 	"context"
 	"slices"
+	"time"
 
 	"fathom/analysis/diagnosis"
 	"fathom/analysis/forecast"
@@ -23,17 +24,19 @@ type comparison struct {
 // isComparable reports whether the template has just replaced another.
 func (t *tracker) isComparable() bool {
 	hasRevisions := t.Of.GVR != kinds.Jobs() && t.Of.GVR != kinds.ReplicaSets() && t.revision.object.GetGeneration() > 1
+	return hasRevisions && t.templateAge() < justReleased && t.isJustReleased()
+}
 
-	changed, recent := t.began, justReleased
-	if t.IsAlone {
-		recent = sameRelease
+// templateAge returns how long before the change the template was rolled out, or 0 if that is not known.
+func (t *tracker) templateAge() time.Duration {
+	switch {
+	case t.revision.since.IsZero():
+		return 0
+	case t.IsAlone && !t.IsScaled: // both times are the cluster's, so this machine's clock does not matter
+		return t.revision.written.Sub(t.revision.since)
+	default:
+		return t.began.Sub(t.revision.since)
 	}
-	if t.IsAlone && !t.IsScaled { // both times are then the cluster's, so this machine's clock does not matter
-		changed = t.revision.written
-	}
-	wasOnlyScaled := !t.revision.since.IsZero() && changed.Sub(t.revision.since) >= recent
-
-	return hasRevisions && !wasOnlyScaled && t.isJustReleased()
 }
 
 // compare notes the certain findings, and returns the others. Each of those may be intended.
@@ -46,15 +49,21 @@ func (t *tracker) compare(ctx context.Context, reviewer diagnosis.Reviewer) (unc
 	found, gaps := reviewer(ctx, t.hub, []kinds.ObjectName{t.ObjectName()})
 	c.cutOff, c.gaps = nil, gaps
 
+	isOfEarlierChange := t.IsAlone && t.templateAge() >= sameRelease
+
 	for _, r := range found {
 		var fault *diagnosis.Fault
 		if r.Reason.Outlook == diagnosis.Definite {
 			fault = diagnosis.FaultOfRegression(ctx, t.hub, r)
 		}
 
-		if fault == nil {
+		switch {
+		case isOfEarlierChange && fault != nil:
+			t.warnOf(fault.ObjectName(), fault.Why+" "+notCounted)
+		case isOfEarlierChange:
+		case fault == nil:
 			uncertain = append(uncertain, r)
-		} else {
+		default:
 			c.cutOff = append(c.cutOff, fault)
 		}
 	}
