@@ -1,6 +1,7 @@
 package actions
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -82,6 +83,13 @@ const MostVersions = 1000
 
 // Losses checks targets of a question that have no [Runner.Preview] of their own, and returns the preview of them all.
 func (r *Runner) Losses(ctx context.Context, a Action, input string, targets ...Target) (p Preview) {
+	for _, t := range targets {
+		forbidden, mustName := r.restrictedScaling(ctx, a, t)
+		if p.MustName = cmp.Or(p.MustName, mustName); forbidden != "" {
+			p.Notes = append(p.Notes, impact.Warning.Says(t.String()+" will be skipped. "+forbidden))
+		}
+	}
+
 	if a.Loses == nil {
 		return p
 	}

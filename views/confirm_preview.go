@@ -87,7 +87,10 @@ func (c *Catalog) preview(ctx context.Context, a pane.ActMsg, input string) (p p
 	p.note(impact.Warning.Each(cannot...)...)
 
 	if len(others) > 0 {
-		p.add(c.env.Runner.Losses(ctx, a.Action, input, others...))
+		about := c.env.Runner.Losses(ctx, a.Action, input, others...)
+		mustName = cmp.Or(mustName, about.MustName)
+
+		p.add(about)
 		p.note(planForOthers(a.Action, p.told[0].Notes, others)...)
 	}
 
