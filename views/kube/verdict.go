@@ -77,17 +77,15 @@ func VerdictWord(v finding.Verdict) string {
 
 // problemColumn has the evidence for a verdict. A fault leads with its cause, which a narrow column still shows.
 func problemColumn() list.Column {
-	c := list.Word("PROBLEM", "problem", func(r feed.Row) string { return JoinWith(Problem(kinds.VerdictOf(r)), " ", kinds.VerdictOf(r).Next) })
-	c.Printed = func(r feed.Row) string { return Problem(kinds.VerdictOf(r)) }
-	c.Text = func(b []byte, r feed.Row) []byte { return append(b, c.Printed(r)...) }
+	c := list.Word("PROBLEM", "problem", func(r feed.Row) string { return Problem(kinds.VerdictOf(r)) })
+	c.Advice = func(r feed.Row) string { return kinds.VerdictOf(r).Next }
 	c.Drawn = func(r feed.Row) string {
 		v := kinds.VerdictOf(r)
 		if !v.Health.IsFault() {
 			return v.Why // the verdict says what was not measured
 		}
 
-		text, _ := c.Cell(r, time.Time{})
-		return JoinWith(v.Cause, ": ", text)
+		return JoinWith(v.Cause, ": ", JoinWith(Problem(v), " ", v.Next))
 	}
 
 	return c.Flex().WithMin(16).Long()

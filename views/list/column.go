@@ -42,8 +42,10 @@ type Column struct {
 	quantity bool // see Quantity
 	// Cell returns the untrusted text on screen, and its style. now is for ages.
 	Cell func(r feed.Row, now time.Time) (string, theme.Style)
-	// Drawn returns a shorter text for the screen. Filters, sorting and print go by the cell's. It may be nil.
+	// Drawn returns another text for the screen. Filters, sorting and print go by the cell's. It may be nil.
 	Drawn func(r feed.Row) string
+	// Advice follows the cell's text beneath the list. Filters, sorting and print do not see it. It may be nil.
+	Advice func(r feed.Row) string
 	// Count returns the count that the text ends with, which stays if the cell is cut. It may be nil.
 	Count func(r feed.Row) draw.Count
 	// Printed returns what scripts expect instead of the cell's text, such as kubectl's word. If nil, the cell's text is printed.

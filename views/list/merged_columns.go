@@ -118,6 +118,7 @@ func (p partColumns) column() Column {
 	}
 
 	merged.Drawn = forRows(p, func(c *Column) func(feed.Row) string { return c.Drawn })
+	merged.Advice = forRows(p, func(c *Column) func(feed.Row) string { return c.Advice })
 	merged.Count = forRows(p, func(c *Column) func(feed.Row) draw.Count { return c.Count })
 	merged.Printed = forRows(p, func(c *Column) func(feed.Row) string { return c.Printed })
 	merged.Value = forRows(p, func(c *Column) func(feed.Row) any { return c.Value })

@@ -127,7 +127,12 @@ func (p *Pane) whole(r feed.Row) Whole {
 			continue
 		}
 
-		switch text, style := c.Cell(r, p.now()); {
+		text, style := c.Cell(r, p.now())
+		if c.Advice != nil {
+			text = strings.TrimSpace(text + " " + c.Advice(r))
+		}
+
+		switch {
 		case text == "" || text == "-":
 		case c.long && w.Text == "":
 			w.Title, w.Text, w.Style = c.heading(), text, style
