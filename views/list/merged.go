@@ -97,7 +97,7 @@ func (p *Pane) IsMerged() bool { return p.into != nil }
 
 func (m *Merged) adoptOrder(list *Pane) {
 	m.decl.One, m.decl.Sort, m.decl.Desc = list.decl.One, list.decl.Sort, list.decl.Desc
-	m.decl.Labels = list.decl.Labels
+	m.decl.Labels, m.decl.Group = list.decl.Labels, list.decl.Group
 	m.sort, m.desc, m.wide = list.sort, list.desc, list.wide
 
 	if whole := list.decl.Whole; whole != nil {
@@ -108,6 +108,11 @@ func (m *Merged) adoptOrder(list *Pane) {
 	}
 	if order := list.decl.Order; order != nil {
 		m.decl.Order = func(a, b feed.Row) int { return order(a.(*MergedRow).Row, b.(*MergedRow).Row) }
+	}
+
+	// The filter was parsed before the kind was known. If its rest is no filter, it stays as it is.
+	if name := withoutKind(m.Expr.String(), m.decl.One, m.decl.Group); name != m.Expr.String() {
+		_ = m.SetFilter(name)
 	}
 }
 

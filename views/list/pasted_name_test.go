@@ -6,6 +6,7 @@ func TestFilterTakesANameAsKubectlPrintsIt(t *testing.T) {
 	for _, c := range []struct{ kind, group, typed, want string }{
 		{"pod", "", "pod/web-1", "web-1"},
 		{"deployment", "apps", "deployment.apps/web", "web"},
+		{"pod", "", "pod/web-1 status=Running", "web-1 status=Running"},
 		{"pod", "", "shop/web-1", "shop/web-1"},
 		{"pod", "", "pod/", "pod/"},
 		{"", "", "/healthz", "/healthz"},

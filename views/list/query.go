@@ -243,10 +243,12 @@ func (p *Pane) setFilter(expr string, typing bool) error {
 // withoutKind takes a name as kubectl prints it: pod/web-1, deployment.apps/web.
 // A label such as node.kubernetes.io/instance-type only begins like one.
 func withoutKind(expr, kind, group string) string {
-	prefix, name, _ := strings.Cut(expr, "/")
+	prefix, rest, _ := strings.Cut(expr, "/")
+	name, _, _ := strings.Cut(rest, " ")
+
 	isKind := kind != "" && strings.TrimSuffix(prefix, "."+group) == kind
 	if isKind && name != "" && !strings.ContainsAny(name, "=<>") {
-		return name
+		return rest
 	}
 
 	return expr
