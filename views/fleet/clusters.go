@@ -188,9 +188,9 @@ func clusterColumns() []list.Column {
 		return status.Describe(now), status.Phase.Style()
 	}
 
-	// Scripts compare the printed text with "none", so print names the starting workloads on stderr.
-	worst := list.Styled("WORST FAULT", "worstFault", R.describeWorstAndStarting)
-	worst.Printed = func(r feed.Row) string { text, _ := r.(R).describeWorst(); return text }
+	// Scripts compare the cell with "none", so print names the starting workloads on stderr.
+	worst := list.Styled("WORST FAULT", "worstFault", R.describeWorst)
+	worst.Drawn = list.Of(R.describeWorstAndStarting)
 
 	return []list.Column{
 		name, state.WithWidth(11).WithMax(18).WithPriority(0),
@@ -266,6 +266,8 @@ func (c *clusterRow) describeWorst() (string, theme.Style) {
 		return "checking…", theme.Dim
 	case c.search.Partial || c.search.Phase != feed.Live:
 		return strings.TrimSuffix("none found, but not all could be read: "+c.search.Why, ": "), theme.Warn
+	case c.starting > 0:
+		return noFault, theme.Pending
 	default:
 		return noFault, theme.Dim
 	}
@@ -276,11 +278,11 @@ func (c *clusterRow) describeStarting() string {
 }
 
 // describeWorstAndStarting keeps "none" from being an all-clear while a workload has no ready pod yet.
-func (c *clusterRow) describeWorstAndStarting() (string, theme.Style) {
-	text, style := c.describeWorst()
+func (c *clusterRow) describeWorstAndStarting() string {
+	text, _ := c.describeWorst()
 	if text == noFault && c.starting > 0 {
-		return text + "; " + c.describeStarting(), theme.Pending
+		return text + "; " + c.describeStarting()
 	}
 
-	return text, style
+	return text
 }

@@ -26,33 +26,8 @@ const (
 
 func TestMergedFaultsCountStartingWorkloads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var members []*views.Member
-		for _, name := range []string{"eu", "us"} {
-			origin := testorigin.New()
-			if name == "us" {
-				origin.PutYAML(t, slowWorkload, slowPod)
-			}
-
-			env := testenv.OfOrigin(t, origin)
-			members = append(members, &views.Member{Name: name, Env: env, Catalog: views.NewCatalog(env, []views.View{diagnose.FaultsView().Merging()}, "shop")})
-		}
-
-		first := members[0].Env
-		catalog, err := NewCatalog(&views.Env{Process: first.Process, Group: first.Group, Members: members})
-		if err != nil {
-			t.Fatal(err)
-		}
-		p, err := catalog.Pane(pane.Ref{View: "faults", Namespace: "shop"})
-		if err != nil {
-			t.Fatal(err)
-		}
-		p.Open()
-		t.Cleanup(p.Close)
-
-		for range 90 {
-			<-time.After(time.Second) // of the bubble's clock
-			p.Sync()
-		}
+		all := []views.View{diagnose.FaultsView().Merging()}
+		p := openMerged(t, all, pane.Ref{View: "faults", Namespace: "shop"}, []string{slowWorkload, slowPod}, 90)
 
 		caveat := p.Title().Caveat
 		testviews.MustSay(t, caveat.Mark, "us: 1 starting")
@@ -73,8 +48,8 @@ func TestSurveyCountsStartingWorkloads(t *testing.T) {
 
 		columns := clusterColumns()
 		worst := columns[len(columns)-1]
-		if shown, _ := worst.Cell(&s.row, time.Now()); shown != "none; 1 starting, not ready yet" || worst.Printed(&s.row) != "none" {
-			t.Errorf("shows %q, and prints %q", shown, worst.Printed(&s.row))
+		if printed, _ := worst.Cell(&s.row, time.Now()); worst.Drawn(&s.row) != "none; 1 starting, not ready yet" || printed != "none" {
+			t.Errorf("shows %q, and prints %q", worst.Drawn(&s.row), printed)
 		}
 	})
 }

@@ -169,10 +169,10 @@ func (p *faultList) Sync() bool {
 	return p.vitals.Sync() || changed || p.node != node || p.muted != muted
 }
 
-// Doubt returns the first cause on this node, or else what is not known of volumes and logs, for print.
+// Doubt returns the first cause on this node, and what is not known of volumes and logs, for print.
 func (p *faultList) Doubt() string {
 	if causes := p.Env.Causes(); len(causes) > 0 {
-		return causes[0].Why + " " + causes[0].Next
+		return kube.JoinWith(causes[0].Why+" "+causes[0].Next, " ", p.doubt.Text)
 	}
 	return p.doubt.Text
 }

@@ -50,7 +50,7 @@ func (f *frame) faultsPanel() *panel {
 	case st.Phase == feed.Live && st.Doing != "":
 		p.note = f.noted("", "still reading: "+st.Doing)
 	case st.Partial && all.Len() > 0:
-		p.note = f.noted("", kube.JoinWith("partial results", ", ", f.noteMore()))
+		p.note = f.noted("", "partial results") // alone, since a note that does not fit is dropped
 	default:
 		p.note = f.noted(aged(st, f.now), f.noteMore())
 	}
@@ -167,6 +167,8 @@ func (f *frame) noFaults() entry {
 		said = "Cannot check for faults."
 	case st.Lacks == coverage.Failed && st.Phase == feed.Live, st.Lacks == coverage.NotCollected && f.saved && st.Doing == "":
 		e.level = theme.Default
+	case st.Phase == feed.Live && st.Doing == "" && f.starting > 0:
+		e.level, said = theme.Pending, said+" "+diagnosis.CountStarting(f.starting)+", not ready yet."
 	case st.Phase == feed.Live && st.Doing == "":
 		e.level = theme.Good
 	}

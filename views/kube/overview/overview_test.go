@@ -189,6 +189,15 @@ func TestWhatWasNotReadIsNotCalledWell(t *testing.T) {
 	})
 }
 
+func TestStartingWorkloadIsNoAllClear(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := world{nodes: 3}.shown(t)
+		p.data.starting = 1
+
+		testviews.MustSay(t, screen(p, medium), "No faults found. 1 starting, not ready yet.")
+	})
+}
+
 // Somebody with rights in one namespace sees that, and nothing of what is denied.
 func TestTenant(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
