@@ -39,9 +39,13 @@ func Obstacle(j *rules.Index, row feed.Row, pods []*kinds.PodRow, now time.Time)
 // startup probe is the author's word that the start takes time.
 func SlowStart(j *rules.Index, w *kinds.WorkloadRow, now time.Time) *rules.Fault {
 	pods := j.PodsOf(w.ObjectName())
-	slow := slices.DeleteFunc(slices.Clone(pods), func(p *kinds.PodRow) bool {
-		return p.Class != kinds.PodNotReady || p.Probing || !podrules.StartsSlowly(p, now)
-	})
+
+	var slow []*kinds.PodRow
+	for _, p := range pods {
+		if p.Class == kinds.PodNotReady && !p.Probing && podrules.StartsSlowly(p, now) {
+			slow = append(slow, p)
+		}
+	}
 
 	fault := worstObstacle(j, slow, w.ProgressDeadline, now).faultOf(w)
 	if fault == nil {
