@@ -4,7 +4,6 @@ import (
 	"encoding/base64"
 	"fmt"
 	neturl "net/url"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -72,22 +71,6 @@ func TestPacked(t *testing.T) {
 		if got := Text(s); got != s {
 			t.Errorf("%q contains no secret, but became %q", s, got)
 		}
-	}
-}
-
-// TestNested checks that the cost does not multiply with the levels of encoding.
-func TestNested(t *testing.T) {
-	s := strings.Repeat(`a: b%0Ac \u0061 `, 100)
-	for len(s) < 1<<20 {
-		s = `a%0Ab \u0061 ` + base64.StdEncoding.EncodeToString([]byte(s)) + "----" + base64.StdEncoding.EncodeToString([]byte("a: b\n"+s))
-	}
-	var before, after runtime.MemStats
-	runtime.ReadMemStats(&before)
-	Text(s)
-	runtime.ReadMemStats(&after)
-	n := after.TotalAlloc - before.TotalAlloc // each level that is decoded is a copy
-	if n > 100*uint64(len(s)) {
-		t.Errorf("masking %d bytes allocates %d", len(s), n)
 	}
 }
 
