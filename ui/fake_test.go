@@ -40,10 +40,12 @@ type fakePane struct {
 	awaits, trims int
 	next, bulky   bool
 	queryPending  bool
+	awaitsMatch   bool
 	answer        func() // runs in the command of Await
 }
 
 func (p *fakePane) IsQueryPending() bool { return p.queryPending }
+func (p *fakePane) AwaitsMatch() bool    { return p.awaitsMatch }
 
 func (p *fakePane) Bulky() bool    { return p.bulky && p.trims == 0 }
 func (p *fakePane) Trim(next bool) { p.trims, p.next = p.trims+1, next }

@@ -54,6 +54,10 @@ func isLoading(p pane.Pane) bool {
 		return false
 	}
 
+	if judging, ok := p.(pane.Judging); ok && judging.AwaitsMatch() {
+		return true
+	}
+
 	state := p.State()
 	return state.Loading() && state.Why == ""
 }

@@ -163,6 +163,20 @@ func TestOnlyKeysOfThePaneWaitForItsRows(t *testing.T) {
 	s.mustShow(t, "shop/web-0")
 }
 
+func TestKeysWaitForTheVerdictsThatAFilterNeeds(t *testing.T) {
+	s := newScreen(t, 80, 24, theme.Options{})
+	p := s.w.panes[0]
+	p.awaitsMatch = true
+	s.send(pane.PullMsg{})
+
+	s.press("ctrl+d")
+	s.mustNotShow(t, "shop/web-0")
+
+	p.awaitsMatch = false
+	s.send(pane.PullMsg{})
+	s.mustShow(t, "shop/web-0")
+}
+
 func TestPaneThatKeepsLoadingGetsItsKeys(t *testing.T) {
 	s, p := openLoading(t)
 

@@ -66,6 +66,9 @@ type FilterHinter interface{ FilterHint() safe.Text }
 // Querier is a pane that filters, sorts or searches in the background. Keys are held until it shows the result.
 type Querier interface{ IsQueryPending() bool }
 
+// Judging is a pane whose filter may hide rows only because their verdicts are still to come. Keys wait as for its first rows.
+type Judging interface{ AwaitsMatch() bool }
+
 // Drafter is a Filterer that knows which part of an expression is complete. DraftFilter applies that part, like SetFilter,
 // while the user types.
 type Drafter interface{ DraftFilter(expr string) error }

@@ -13,6 +13,7 @@ import (
 
 	"fathom/ui/pane"
 	"fathom/views/filter"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -378,6 +379,11 @@ func searchable(f filter.Filter, all []Column) []Column {
 
 // IsQueryPending implements pane.Querier.
 func (p *Pane) IsQueryPending() bool { return p.feed != nil && p.awaited != 0 }
+
+// AwaitsMatch implements pane.Judging.
+func (p *Pane) AwaitsMatch() bool {
+	return p.Expr.Timed() && p.Shown.Len() == 0 && p.Shown.State.Doing == watchers.Checking
+}
 
 // noteAnswer allows for a later query that has overtaken the awaited one.
 func (p *Pane) noteAnswer(s *feed.Snapshot) {

@@ -52,6 +52,8 @@ func (p *Pane) emptyText() safe.Text {
 		return safe.Sprintf("%s. Esc clears the filter (%d hidden).", p.conditioned.err.Error(), p.Shown.Total)
 	case p.lacking != "" && p.Shown.Total > 0:
 		return safe.Sprintf("No %s. Columns: %s. Esc clears the filter (%d hidden).", p.lacking, strings.Join(p.columnNames(), ", "), p.Shown.Total)
+	case p.AwaitsMatch() && p.Shown.Total > 0:
+		return safe.Sprintf("no match for /%s yet; still checking…", p.Expr.String())
 	case p.hint() != "" && p.Shown.Total > 0:
 		return safe.Sprintf("no %s matches /%s; %s", cmp.Or(p.decl.One, "row"), p.Expr.String(), p.hint())
 	case !p.Expr.IsEmpty() && p.Shown.Total > 0:
