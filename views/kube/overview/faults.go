@@ -50,7 +50,7 @@ func (f *frame) faultsPanel() *panel {
 	case st.Phase == feed.Live && st.Doing != "":
 		p.note = f.noted("", "still reading: "+st.Doing)
 	case st.Partial && all.Len() > 0:
-		p.note = f.noted("", "partial results") // alone, since a note that does not fit is dropped
+		p.note, p.shortNote = f.noted("", kube.JoinWith("partial results", ", ", f.noteMore())), f.noted("", "partial results")
 	default:
 		p.note = f.noted(aged(st, f.now), f.noteMore())
 	}

@@ -20,6 +20,7 @@ const (
 type panel struct {
 	title, count string
 	note         []draw.Span // at the right end of the title's line
+	shortNote    []draw.Span // replaces a note that does not fit
 	width        int         // 0: it shares what the others leave
 	aside        bool        // see spot
 	// rows returns how many rows of w cells the panel can make good use of, if it may have most. It is 0 if they are too few.
@@ -227,9 +228,12 @@ func (f *frame) drawPanel(s surface, p *panel, rows int) {
 		s.spot("more/"+p.title, draw.Rect{X: x, W: end - x, H: 1}, more.level, more.open)
 		end = x
 	}
-	if w := draw.SpansWidth(p.note) + 2; w > 2 && w <= end-begin {
-		s.Fill(draw.Rect{X: end - w, W: w, H: 1}, theme.Default)
-		s.Spans(end-w+1, 0, w-2, p.note)
+	for _, note := range [...][]draw.Span{p.note, p.shortNote} {
+		if w := draw.SpansWidth(note) + 2; w > 2 && w <= end-begin {
+			s.Fill(draw.Rect{X: end - w, W: w, H: 1}, theme.Default)
+			s.Spans(end-w+1, 0, w-2, note)
+			break
+		}
 	}
 }
 

@@ -198,6 +198,19 @@ func TestStartingWorkloadIsNoAllClear(t *testing.T) {
 	})
 }
 
+func TestPartialResultsOutlastTheOtherNotes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := troubled.shown(t)
+
+		found := *p.data.faults
+		found.State.Partial = true
+		p.data.faults, p.data.starting, p.data.unreadLogs = &found, 100, 2000
+
+		testviews.MustSay(t, screen(p, medium), "partial results, 100+ starting, 2,000 logs not read")
+		testviews.MustSay(t, screen(p, [2]int{60, 24}), "partial results")
+	})
+}
+
 // Somebody with rights in one namespace sees that, and nothing of what is denied.
 func TestTenant(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
