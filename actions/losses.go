@@ -85,7 +85,9 @@ const MostVersions = 1000
 func (r *Runner) Losses(ctx context.Context, a Action, input string, targets ...Target) (p Preview) {
 	for _, t := range targets {
 		forbidden, mustName := r.restrictedScaling(ctx, a, t)
-		if p.MustName = cmp.Or(p.MustName, mustName); forbidden != "" {
+		p.MustName = cmp.Or(p.MustName, mustName)
+
+		if forbidden != "" {
 			p.Notes = append(p.Notes, impact.Warning.Says(t.String()+" will be skipped. "+forbidden))
 		}
 	}
