@@ -4,6 +4,8 @@ import (
 	"encoding/base64"
 	"fmt"
 	neturl "net/url"
+	"runtime"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -71,6 +73,26 @@ func TestPacked(t *testing.T) {
 		if got := Text(s); got != s {
 			t.Errorf("%q contains no secret, but became %q", s, got)
 		}
+	}
+}
+
+// TestNested checks that the cost does not multiply with the levels of encoding.
+func TestNested(t *testing.T) {
+	if build, ok := debug.ReadBuildInfo(); ok && slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		t.Skip("with the race detector, sync.Pool drops items, and regexp allocates 200 MB of its own; make test measures this")
+	}
+
+	s := strings.Repeat(`a: b%0Ac \u0061 `, 100)
+	for len(s) < 1<<20 {
+		s = `a%0Ab \u0061 ` + base64.StdEncoding.EncodeToString([]byte(s)) + "----" + base64.StdEncoding.EncodeToString([]byte("a: b\n"+s))
+	}
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	Text(s)
+	runtime.ReadMemStats(&after)
+	n := after.TotalAlloc - before.TotalAlloc // each level that is decoded is a copy
+	if n > 100*uint64(len(s)) {
+		t.Errorf("masking %d bytes allocates %d", len(s), n)
 	}
 }
 
