@@ -105,8 +105,24 @@ func (d *discovery) lookup(resource schema.GroupResource) (cluster.Resource, boo
 // noteFailure takes the error of a list or a watch. When a CRD changes, the API server ends its watches. The next one is
 // answered with 404 if its version is no longer served, and otherwise with 410, because the watch cache is new.
 func (d *discovery) noteFailure(gvr schema.GroupVersionResource, err error) {
-	mayHaveChanged := apierrors.IsNotFound(err) || isExpired(err)
-	if !mayHaveChanged || scheme.Scheme.IsGroupRegistered(gvr.Group) {
+	if apierrors.IsNotFound(err) || isExpired(err) {
+		d.doubtCRD(gvr)
+	}
+}
+
+// noteEnd takes a watch that the server has ended without an error, after a number of events. A watch outlasts a change of its
+// CRD by a second. An event in that second lets the next watch resume from the new cache, so the early end is the only sign.
+func (d *discovery) noteEnd(gvr schema.GroupVersionResource, events int, timesOut time.Time) {
+	const slack = 2 * time.Second // timeoutSeconds is rounded down
+
+	if events > 0 && time.Until(timesOut) > slack {
+		d.doubtCRD(gvr)
+	}
+}
+
+// doubtCRD has discovery repeated, if a resource is a custom one in its preferred version.
+func (d *discovery) doubtCRD(gvr schema.GroupVersionResource) {
+	if scheme.Scheme.IsGroupRegistered(gvr.Group) {
 		return
 	}
 

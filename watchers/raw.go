@@ -63,6 +63,7 @@ func (a *apiServer) watch(
 		TimeoutSeconds: new(int64(limits.lifetime.Seconds())),
 	}
 
+	timesOut := time.Now().Add(limits.lifetime)
 	opened := a.guard(tap, watchOpens, func() { cancel(context.DeadlineExceeded) })
 	req := a.at(opt.GVR, opt.Namespace).MaxRetries(0).
 		SetHeader("Accept", strings.ReplaceAll(acceptFor(opt.GVR, opt.Form), "MetadataList", "Metadata")).
@@ -74,12 +75,18 @@ func (a *apiServer) watch(
 	defer body.Close()
 	defer a.guard(tap, limits.silence, func() { cancel(errSilent) })()
 
+	events := 0
 	err = readEvents(body, func(kind watch.EventType, obj []byte) error {
 		if kind == watch.Error {
 			return faultOf(obj)
 		}
+
+		events++
 		return take(kind, obj)
 	})
+	if err == nil {
+		a.discovery.noteEnd(opt.GVR, events, timesOut)
+	}
 	if errors.Is(err, errTorn) {
 		return nil
 	}

@@ -132,6 +132,7 @@ func (r *reflector) watch(ctx context.Context) (n int, lasted bool, err error) {
 		unguard = r.api.guard(r.tap, limit, func() { cancel(why) })
 	}
 	timeout := int64(300 + rand.IntN(300)) // random, as in client-go's reflectors, so that watches do not all end at once
+	timesOut := time.Now().Add(time.Duration(timeout) * time.Second)
 	opt := metav1.ListOptions{Watch: true, ResourceVersion: r.version, AllowWatchBookmarks: true, TimeoutSeconds: &timeout}
 	if listing {
 		opt.SendInitialEvents, opt.ResourceVersionMatch = new(true), metav1.ResourceVersionMatchNotOlderThan
@@ -202,6 +203,8 @@ func (r *reflector) watch(ctx context.Context) (n int, lasted bool, err error) {
 		lasted, err = true, nil
 	case errors.Is(err, errTorn): // continue from the current version
 		err = nil
+	case err == nil:
+		r.api.discovery.noteEnd(r.key.GVR, n, timesOut)
 	}
 	return n, lasted, err
 }

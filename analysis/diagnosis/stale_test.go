@@ -146,3 +146,34 @@ func TestScansFollowACRDToAnotherVersion(t *testing.T) {
 		}
 	})
 }
+
+// The old version is still served, and its next watch gets no error.
+func TestScansFollowACRDToAnAddedVersion(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server, all := watchThings(t, &authorizer{})
+
+		server.Put(thing(3, "False"))
+		synctest.Wait()
+		server.PreferVersion("example.com", "v2")
+		<-time.After(15 * time.Second)
+
+		if faults := all.Faults(); len(faults) != 1 || faults[0].Of.GVR != watchers.GVR("example.com", "v2", "thing3s") {
+			t.Errorf("got %+v, want the fault of a Thing3 in v2", faults)
+		}
+	})
+}
+
+// Discovery is large. A watch without events needs none, because the next one fails if its CRD has changed.
+func TestTheEndOfAQuietWatchRepeatsNoDiscovery(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server, _ := watchThings(t, &authorizer{})
+
+		server.Take()
+		server.EndWatches()
+		<-time.After(15 * time.Second)
+
+		if requests := server.Take(); slices.Contains(requests, "get /apis") || len(requests) == 0 {
+			t.Errorf("got %q, want new watches and no discovery", requests)
+		}
+	})
+}

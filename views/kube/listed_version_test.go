@@ -15,6 +15,15 @@ import (
 )
 
 func TestListFollowsItsCRDToAnotherVersion(t *testing.T) {
+	testListFollowsVersion(t, (*testlive.Server).MoveGroup)
+}
+
+// The old version is still served, and its next watch gets no error.
+func TestListFollowsItsCRDToAnAddedVersion(t *testing.T) {
+	testListFollowsVersion(t, (*testlive.Server).PreferVersion)
+}
+
+func testListFollowsVersion(t *testing.T, change func(server *testlive.Server, group, version string)) {
 	synctest.Test(t, func(t *testing.T) {
 		server := testlive.Start(t)
 		server.Define("example.com/v1beta1", "Widget")
@@ -45,9 +54,12 @@ func TestListFollowsItsCRDToAnotherVersion(t *testing.T) {
 			selected, _, _ := p.Object()
 			return selected
 		}
+		selectedAfterAWhile(1)
+
+		server.Put(`{apiVersion: example.com/v1beta1, kind: Widget, metadata: {name: first, namespace: shop}, spec: {gears: 2}}`)
 		before := selectedAfterAWhile(1)
 
-		server.MoveGroup("example.com", "v1")
+		change(server, "example.com", "v1")
 		server.Put(`{apiVersion: example.com/v1, kind: Widget, metadata: {name: second, namespace: shop}}`)
 
 		if after := selectedAfterAWhile(2); after.GVR.Version != "v1" || after.UID != before.UID {

@@ -115,6 +115,23 @@ func (s *Server) MoveGroup(group, version string) {
 	}
 }
 
+// PreferVersion serves the kinds of an API group in another version too, and prefers that. It ends all watches.
+func (s *Server) PreferVersion(group, version string) {
+	defer s.EndWatches()
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	var preferred []kinds.Resource
+	for _, r := range s.resources {
+		if r.GVR.Group == group {
+			r.GVR.Version = version
+			preferred = append(preferred, r)
+		}
+	}
+	s.resources = append(preferred, s.resources...) // discovery names the first version of a group
+}
+
 // EndWatches closes the open watches, as a restart behind a load balancer does.
 func (s *Server) EndWatches() {
 	s.mu.Lock()
