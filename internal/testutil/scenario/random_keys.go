@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"net/http"
 	"regexp"
 	"strings"
 	"testing"
@@ -53,11 +54,17 @@ var readsByRaft = map[string]bool{
 	"/etcdserverpb.Auth/RoleGet": true,
 }
 
+// kubeletStats matches the path that volume usage is read from, outside of read-only mode.
+var kubeletStats = regexp.MustCompile(`^/api/v1/nodes/[a-z0-9.-]+/proxy/stats/summary$`)
+
 // changes returns the requests that can change something: all except reads and dry runs.
 func changes(rs []testcluster.Request) []testcluster.Request {
 	var out []testcluster.Request
 	for _, r := range rs {
-		if !ReadsOnly(r) && !strings.Contains(r.Query, "dryRun=All") && !readsByRaft[r.Path] && !connects.MatchString(r.Path) {
+		readsVolumeUsage := r.Method == http.MethodGet && r.Upgrade == "" && kubeletStats.MatchString(r.Path)
+		isRead := ReadsOnly(r) || readsByRaft[r.Path] || readsVolumeUsage
+
+		if !isRead && !strings.Contains(r.Query, "dryRun=All") && !connects.MatchString(r.Path) {
 			out = append(out, r)
 		}
 	}
