@@ -3,6 +3,7 @@ package actions
 import (
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"net/url"
@@ -33,6 +34,16 @@ func (e settledError) Unwrap() error { return e.error }
 // Settled marks an error after which it is certain that nothing has changed, even though something was sent.
 func Settled(err error) error { return settledError{err} }
 
+// StillRunningError means that fathom has stopped waiting for a process that goes on making the change.
+type StillRunningError struct {
+	Command string
+	PID     int
+}
+
+func (e *StillRunningError) Error() string {
+	return fmt.Sprintf("%s was still running (PID %d) when fathom stopped waiting, and was left to finish", e.Command, e.PID)
+}
+
 // Verdict is the interpretation of an error from Do. It is ambiguous if the change may have been made.
 type Verdict struct {
 	Status    Status
@@ -47,6 +58,7 @@ func Judge(err error) Verdict {
 		refusal  *Refusal
 		conflict *ConflictError
 		stopped  *StoppedError
+		running  *StillRunningError
 		early    unsentError
 		certain  settledError
 	)
@@ -59,6 +71,8 @@ func Judge(err error) Verdict {
 		return Verdict{Status: Conflict, Message: conflict.Reason}
 	case errors.As(err, &stopped):
 		return Verdict{Status: Stopped, Message: stopped.Reason}
+	case errors.As(err, &running):
+		return Verdict{Status: Unknown, Message: err.Error()}
 	}
 	sent := !errors.As(err, &early)
 	v := judgeAnswer(err)
