@@ -27,6 +27,8 @@ type Program struct {
 	Context    string   // the kubeconfig's context that kubectl uses by default
 	Background bool     // it does not get the terminal
 
+	// MustFinish means that a background program does harm if it is interrupted, so it outlives fathom and its terminal.
+	MustFinish bool
 	// UsesCurrentContext means that it is given the path of the kubeconfig and no context, so Context has no effect.
 	UsesCurrentContext bool
 }

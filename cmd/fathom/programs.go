@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
+	"fathom/actions"
 	"fathom/cluster"
 	"fathom/internal/private"
 	"fathom/ui/term"
@@ -69,6 +70,10 @@ func startProgram(ctx context.Context, s *term.Screen, c *cluster.Cluster, kubec
 		}
 		return "", programError(p, err, "")
 	}
+	if p.MustFinish {
+		out, err := runDetached(ctx, p.Argv, env)
+		return out, programError(p, err, out)
+	}
 	cmd := exec.CommandContext(ctx, p.Argv[0], p.Argv[1:]...)
 	var out bytes.Buffer
 	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), env...), &out, &out
@@ -115,8 +120,8 @@ const maxOutput = 4 << 10
 
 // programError says what a program has said when it failed.
 func programError(p views.Program, err error, output string) error {
-	if err == nil {
-		return nil
+	if _, isRunning := errors.AsType[*actions.StillRunningError](err); err == nil || isRunning {
+		return err
 	}
 	output = strings.TrimSpace(output)
 	if i := strings.LastIndexByte(output, '\n'); i >= 0 {

@@ -14,6 +14,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/actions"
 	"fathom/backup"
 	"fathom/cluster"
 	"fathom/cmd/fathom/app"
@@ -167,7 +168,14 @@ func (all *sources) programStarter(c *cluster.Cluster) func(context.Context, vie
 		if flag := f.otherIdentity(); flag != "" {
 			return "", fmt.Errorf("%s was not started: --%s cannot be passed to external commands. Start fathom without that flag", p.Argv[0], flag)
 		}
-		return startProgram(ctx, all.screen, c, f.kubeconfig(), route, p)
+
+		out, err := startProgram(ctx, all.screen, c, f.kubeconfig(), route, p)
+		if running, ok := errors.AsType[*actions.StillRunningError](err); ok {
+			all.mu.Lock()
+			defer all.mu.Unlock()
+			all.farewells = append(all.farewells, fmt.Sprintf("fathom: %s: %s\n", running, safe.String(strings.Join(p.Argv, " "))))
+		}
+		return out, err
 	}
 }
 

@@ -156,11 +156,11 @@ const forceConflicts = "--force-conflicts"
 // ask returns the question, or why the user's rules do not allow the change. They apply to each object of the release.
 func (c *helmChange) ask(ctx context.Context) tea.Msg {
 	env, r := c.env, c.row
-	program := views.Program{Env: []string{"HELM_DRIVER=" + strings.ToLower(r.in.Kind)}, Context: env.Cluster.Identity().Context, Background: true}
+	program := views.Program{Env: []string{"HELM_DRIVER=" + strings.ToLower(r.in.Kind)}, Context: env.Cluster.Identity().Context, Background: true, MustFinish: true}
 	program.Argv = slices.Concat([]string{"helm", c.command}, c.flags, []string{"--kube-context", program.Context, "--namespace", r.Namespace, "--", r.release}, c.args)
 	c.deleted = append(c.deleted, c.loss.Claims()...)
 	checked := c.loss.Impact(ctx)
-	says := slices.Concat(checked.Notes, c.says, impact.Routine.Each("If you quit before helm finishes, the change is left partially applied and blocks helm upgrade."))
+	says := slices.Concat(checked.Notes, c.says, impact.Routine.Each("helm keeps running if you quit fathom or lose the terminal."))
 	var a actions.Action
 	remove, _ := registry.Lookup("objects.delete")
 	forbidden := func() string {
@@ -180,6 +180,9 @@ func (c *helmChange) ask(ctx context.Context) tea.Msg {
 		if err != nil && strings.Contains(out, "unknown flag: "+forceConflicts) { // Helm 3, which has done nothing yet
 			program.Argv = slices.DeleteFunc(slices.Clone(program.Argv), func(s string) bool { return s == forceConflicts })
 			out, err = env.Start(ctx, program)
+		}
+		if _, isRunning := errors.AsType[*actions.StillRunningError](err); isRunning {
+			return fmt.Errorf("%w. Check the result with: helm history --namespace %s %s", err, r.Namespace, r.release)
 		}
 		return helm.Failure(ctx, out, err, c.read...)
 	}})
