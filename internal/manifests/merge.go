@@ -100,7 +100,7 @@ func ownedItems(list value.List, fields *fieldpath.Set) value.Value {
 		item := list.At(i)
 
 		fields.Members.Iterate(func(element fieldpath.PathElement) {
-			if !identifies(element, item) {
+			if !Identifies(element, item) {
 				return
 			}
 			if below, hasChildren := fields.Children.Get(element); hasChildren {
@@ -113,7 +113,8 @@ func ownedItems(list value.List, fields *fieldpath.Set) value.Value {
 	return value.NewValueInterface(items)
 }
 
-func identifies(element fieldpath.PathElement, item value.Value) bool {
+// Identifies reports whether a step in managedFields leads to this item of a list.
+func Identifies(element fieldpath.PathElement, item value.Value) bool {
 	if element.Key == nil || !item.IsMap() {
 		return element.Value != nil && value.Equals(*element.Value, item)
 	}
