@@ -10,6 +10,7 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/loss"
+	"fathom/internal/applier"
 	"fathom/internal/testutil/testactions"
 )
 
@@ -37,10 +38,16 @@ func testHelmScalesOnlyByItsManifests(t *testing.T) {
 		{"replicas: 3, persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}", "replicas: 1", 0},
 	} {
 		r := newRig(t, testactions.Servers{API: claimedAPI(t, policy, "")})
-		var loss loss.Helm
-		loss.Apply(t.Context(), r.Cluster(), testactions.WorkloadTarget("StatefulSet"), manifestOf(t, cartSet(3, policy)), manifestOf(t, "spec: {"+tc.from+"}"), manifestOf(t, "spec: {"+tc.to+"}"))
-		if len(loss.Claims()) != tc.claims || (loss.Lines != nil) != (tc.claims > 0) {
-			t.Errorf("from {%s} to {%s}: %v go: %q", tc.from, tc.to, loss.Claims(), loss.Lines)
+		set := func(spec string) *unstructured.Unstructured {
+			return manifestOf(t, "{apiVersion: apps/v1, kind: StatefulSet, spec: {"+spec+"}}")
+		}
+		live := manifestOf(t, cartSet(3, policy))
+		after := applier.Named(applier.Helm3).Intend(applier.Object{Live: live, Recorded: set(tc.from), Manifest: set(tc.to)})
+
+		var helm loss.Helm
+		helm.Check(t.Context(), r.Cluster(), loss.Change{Target: testactions.WorkloadTarget("StatefulSet"), Before: live, After: after, Recorded: set(tc.from)})
+		if len(helm.Claims()) != tc.claims || (helm.Lines != nil) != (tc.claims > 0) {
+			t.Errorf("from {%s} to {%s}: %v go: %q", tc.from, tc.to, helm.Claims(), helm.Lines)
 		}
 	}
 }
@@ -52,6 +59,6 @@ func testHelmNamesTheClaimsOfAnOperator(t *testing.T) {
 	r := newRig(t, testactions.Servers{API: claimedAPI(t, "", `,"ownerReferences":[{"apiVersion":"example.com/v1","kind":"Cache","name":"db","uid":"u-db"}]`)})
 	var helm loss.Helm
 	db := actions.Target{Kind: "Cache", Group: "example.com", Version: "v1", Resource: "caches", Namespace: "shop", Name: "db"}
-	helm.Delete(t.Context(), r.Cluster(), loss.Change{Target: db, Before: manifestOf(t, "metadata: {name: db, uid: u-db}")})
+	helm.Check(t.Context(), r.Cluster(), loss.Change{Target: db, Before: manifestOf(t, "metadata: {name: db, uid: u-db}")})
 	testactions.WantContains(t, strings.Join(helm.Lines, " "), "Cache shop/db: ", "data-cart-0")
 }

@@ -1,7 +1,6 @@
 package loss
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -10,7 +9,6 @@ import (
 	"fathom/actions"
 	"fathom/cluster"
 	"fathom/internal/impact"
-	"fathom/internal/manifests"
 )
 
 // Helm is what a change of a release destroys beyond the objects themselves.
@@ -28,24 +26,19 @@ type Helm struct {
 // Claims returns the volume claims that go, although they are not in the manifests.
 func (l *Helm) Claims() []actions.Target { return l.claims }
 
-func (l *Helm) surveyOf(c *cluster.Cluster) *Survey {
-	if l.survey == nil {
-		l.survey = NewSurvey(c)
-	}
-	return l.survey
-}
-
-// Delete checks the objects that Helm deletes together. Each change has the live object, and its manifest as Recorded.
-func (l *Helm) Delete(ctx context.Context, c *cluster.Cluster, deletions ...Change) {
-	survey := l.surveyOf(c)
-	for i, change := range deletions {
-		survey.Expect(i, change)
+// Check checks all that one command of Helm writes and deletes. Each change has the object's manifest in the current revision
+// as Recorded, if there is one.
+func (l *Helm) Check(ctx context.Context, c *cluster.Cluster, changes ...Change) {
+	l.survey = NewSurvey(c)
+	for i, change := range changes {
+		l.survey.Expect(i, change)
 	}
 
-	all := make([]checkedChange, len(deletions))
-	actions.AtOnce(deletions, func(i int, change Change) {
+	all := make([]checkedChange, len(changes))
+	actions.AtOnce(changes, func(i int, change Change) {
 		change.Kept = true
-		all[i] = survey.checkAt(ctx, i, change)
+		all[i] = l.survey.checkAt(ctx, i, change)
+		all[i].add(l.survey.checkDrift(ctx, change))
 	})
 
 	for _, checked := range all {
@@ -54,10 +47,8 @@ func (l *Helm) Delete(ctx context.Context, c *cluster.Cluster, deletions ...Chan
 	}
 }
 
-// NoteUnread records that an object which holds no data could not be read before its deletion.
-func (l *Helm) NoteUnread(t actions.Target, err error) {
-	l.note(t, unchecked("its pods and dependents", err), nil)
-}
+// NoteUnread records that an object could not be read. Any object may hold a value that no revision has.
+func (l *Helm) NoteUnread(t actions.Target, err error) { l.note(t, Result{}, err) }
 
 // NoteReconciler records the GitOps controller that an object of the release names, in its manifest or in the cluster.
 func (l *Helm) NoteReconciler(o *unstructured.Unstructured) {
@@ -81,25 +72,6 @@ func (l *Helm) Impact(ctx context.Context) impact.Impact {
 		found.Add(l.survey.Workloads(ctx))
 	}
 	return found
-}
-
-// Apply checks what Helm writes to take an object from one manifest to another. live and from are nil if there is none.
-// As in Helm's three-way merge, a field that neither manifest has stays as it is in the cluster.
-func (l *Helm) Apply(ctx context.Context, c *cluster.Cluster, t actions.Target, live, from, to *unstructured.Unstructured) {
-	change := Change{Target: t, Before: live, After: to, Recorded: from, Kept: true}
-
-	var result Result
-	var err error
-
-	if live != nil {
-		change.After, err = manifests.MergeThreeWay(kindOf(t).GroupVersionKind, live, cmp.Or(from, to), to)
-	}
-	if err == nil {
-		result, err = l.surveyOf(c).Check(ctx, change)
-		l.Versions = append(l.Versions, l.survey.versionsOf(change, result)...)
-	}
-
-	l.note(t, result, err)
 }
 
 func (l *Helm) note(t actions.Target, result Result, err error) {

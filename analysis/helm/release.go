@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -143,12 +144,29 @@ func withoutValues(said string) string {
 }
 
 // Mask masks the secrets of some revisions. What is secret in one place is masked in all.
-func Mask(o mask.Options, releases ...*Release) {
-	var all []any
+func Mask(o mask.Options, releases ...*Release) { maskWith(o, nil, releases...) }
+
+// MaskBeside masks objects or texts that are shown for some revisions, which it leaves as they are.
+func MaskBeside(ctx context.Context, o mask.Options, shown []any, releases ...*Release) error {
+	copies := make([]*Release, len(releases))
+	for i, r := range releases {
+		copies[i] = &Release{record: r.record}
+		if err := copies[i].Parse(ctx); err != nil {
+			return err
+		}
+	}
+
+	maskWith(o, shown, copies...)
+	return ctx.Err()
+}
+
+func maskWith(o mask.Options, shown []any, releases ...*Release) {
+	all := slices.Clone(shown)
 	for _, r := range releases {
 		all = append(append(all, r.values, withoutValues(r.Info.Description)), r.manifests...)
 	}
 	mask.Related(all, o)
+	all = all[copy(shown, all):]
 	for _, r := range releases {
 		r.Info.Description, _ = all[1].(string)
 		r.values, r.manifests, all = all[0], all[2:2+len(r.manifests)], all[2+len(r.manifests):]

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	tea "charm.land/bubbletea/v2"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/actions"
 	execactions "fathom/actions/exec"
@@ -17,6 +18,8 @@ import (
 	"fathom/actions/registry"
 	"fathom/analysis/helm"
 	"fathom/internal/impact"
+	"fathom/internal/memo"
+	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/list"
@@ -46,6 +49,10 @@ type helmChange struct {
 	says             impact.Notes
 	loss             loss.Helm
 	deleted, applied []actions.Target
+	isServerSide     bool
+	reads            memo.Map[string, *unstructured.Unstructured] // by path
+	changes          []loss.Change
+	writes           []objectWrite
 }
 
 // changeRelease returns the function of a key that finds out what a change does, and then asks.
@@ -119,12 +126,11 @@ func (c *helmChange) rollBack(ctx context.Context) error {
 			c.says = append(c.says, impact.Warning.Says("Revision "+c.args[0]+" was never deployed successfully."))
 		}
 		c.flags = []string{"--history-max", "0"} // or Helm deletes all but ten revisions
-		if to.ApplyMethod == "ssa" {
+		if c.isServerSide = to.ApplyMethod == "ssa"; c.isServerSide {
 			c.flags = append(c.flags, forceConflicts)
 		}
 		c.replace(ctx, c.objects(now.Manifest), c.objects(to.Manifest))
 		c.hooks(ctx, to, "rollback")
-		c.says = append(c.says, impact.Routine.Says("Manual changes to chart-managed fields will be overwritten."))
 		return nil
 	}
 	return fmt.Errorf("release %s has no earlier deployed revision: uninstall it, or select a revision in its history", c.row.release)
@@ -158,6 +164,7 @@ func (c *helmChange) ask(ctx context.Context) tea.Msg {
 	env, r := c.env, c.row
 	program := views.Program{Env: []string{"HELM_DRIVER=" + strings.ToLower(r.in.Kind)}, Context: env.Cluster.Identity().Context, Background: true, MustFinish: true}
 	program.Argv = slices.Concat([]string{"helm", c.command}, c.flags, []string{"--kube-context", program.Context, "--namespace", r.Namespace, "--", r.release}, c.args)
+	c.loss.Check(ctx, env.Cluster, c.changes...)
 	c.deleted = append(c.deleted, c.loss.Claims()...)
 	checked := c.loss.Impact(ctx)
 	says := slices.Concat(checked.Notes, c.says, impact.Routine.Each("helm keeps running if you quit fathom or lose the terminal."))
@@ -195,7 +202,8 @@ func (c *helmChange) ask(ctx context.Context) tea.Msg {
 	follow := func(string, actions.Outcome) tea.Cmd {
 		return env.FollowRollouts(slices.DeleteFunc(slices.Clone(c.applied), func(t actions.Target) bool { return !t.IsWorkload() })...)
 	}
-	return pane.ActMsg{Action: a, Targets: []actions.Target{c.release()}, Then: follow, Versions: c.loss.Versions, Workloads: checked.Workloads}
+	return pane.ActMsg{Action: a, Targets: []actions.Target{c.release()}, Then: follow, Versions: c.loss.Versions, Workloads: checked.Workloads,
+		Detail: func(ctx context.Context, _ string) [][]draw.Span { return c.diff(ctx) }}
 }
 
 func (c *helmChange) release() actions.Target {
@@ -213,6 +221,7 @@ func (c *helmChange) recheck(ctx context.Context) error {
 		return err
 	}
 
+	again.loss.Check(ctx, c.env.Cluster, again.changes...)
 	unnamed := slices.DeleteFunc(again.loss.Lines, func(line string) bool { return slices.Contains(c.loss.Lines, line) })
 	return actions.Unannounced(c.release(), unnamed, nil)
 }

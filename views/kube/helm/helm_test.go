@@ -106,7 +106,12 @@ func recorded(secret runtime.Object, text string) runtime.Object {
 
 // openReleases opens the releases of an origin. started receives what would be run.
 func openReleases(t *testing.T, o *testorigin.Origin, more ...func(*views.Env)) (w *testenv.Walker, started chan views.Program) {
-	env := testenv.Of(t, testviews.OpenAPI(t, testapi.Start(t), false))
+	return openReleasesOn(t, testapi.Start(t), o, more...)
+}
+
+// openReleasesOn is like openReleases, with the server that the safety check and dry runs use.
+func openReleasesOn(t *testing.T, srv *testapi.Server, o *testorigin.Origin, more ...func(*views.Env)) (w *testenv.Walker, started chan views.Program) {
+	env := testenv.Of(t, testviews.OpenAPI(t, srv, false))
 	env.Hub, started = o.Hub(t), make(chan views.Program, 9)
 	env.Runner = actions.NewRunner(env.Cluster, journal.New(filepath.Join(t.TempDir(), "fathom", "journal.jsonl")), "test", nil)
 	env.Start = func(_ context.Context, p views.Program) (string, error) { started <- p; return "", nil }

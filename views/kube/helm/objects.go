@@ -3,7 +3,7 @@ package helm
 import (
 	"cmp"
 	"context"
-	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -11,12 +11,10 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/actions"
 	"fathom/actions/loss"
 	"fathom/analysis/helm"
-	"fathom/cluster"
 	"fathom/internal/impact"
 	"fathom/views/kube"
 )
@@ -38,7 +36,9 @@ func (c *helmChange) objects(manifests string) (all []chartObject) {
 		c.says = append(c.says, impact.Unchecked.Says("A manifest is not valid YAML, so its objects cannot be listed."))
 	}
 	for _, o := range found {
-		all = append(all, chartObject{c.target(o.Manifest), o})
+		t := c.target(o.Manifest)
+		o.Manifest.SetNamespace(t.Namespace)
+		all = append(all, chartObject{t, o})
 	}
 	return all
 }
@@ -55,93 +55,65 @@ func (c *helmChange) target(o *unstructured.Unstructured) actions.Target {
 	return t
 }
 
-func (c *helmChange) live(ctx context.Context, o chartObject) (*unstructured.Unstructured, error) {
-	return c.env.Hub.Object(ctx, schema.GroupVersionResource{Group: o.Group, Version: o.Version, Resource: o.Resource}, o.Namespace, o.Name)
+// live reads an object once for the whole change. It returns nil if there is none.
+func (c *helmChange) live(ctx context.Context, t actions.Target) (*unstructured.Unstructured, error) {
+	return c.reads.Get(path.Join(t.Path("")...), func() (*unstructured.Unstructured, error) {
+		o, err := c.env.Hub.Object(ctx, resourceOf(t), t.Namespace, t.Name)
+		if apierrors.IsNotFound(err) {
+			return nil, nil
+		}
+		return o, err
+	})
 }
 
-// remove notes that Helm deletes objects, and what is lost with them. begin begins the line that names them.
+func resourceOf(t actions.Target) schema.GroupVersionResource {
+	return schema.GroupVersionResource{Group: t.Group, Version: t.Version, Resource: t.Resource}
+}
+
+// readAll reads objects in parallel, for [helmChange.live] to return.
+func (c *helmChange) readAll(ctx context.Context, objects []chartObject) {
+	actions.AtOnce(objects, func(_ int, o chartObject) { _, _ = c.live(ctx, o.Target) })
+}
+
+// remove notes that Helm deletes objects. begin begins the line that names them.
 func (c *helmChange) remove(ctx context.Context, begin string, objects []chartObject) {
 	c.name(impact.Warning, begin, objects)
-	var deletions []loss.Change
-	for i, read := range c.readAll(ctx, objects) {
-		o := objects[i]
+
+	for _, o := range objects {
 		c.deleted = append(c.deleted, o.Target)
-		switch {
-		case read.err == nil:
-			deletions = append(deletions, loss.Change{Target: o.Target, Before: read.live, Recorded: o.Manifest})
-		case apierrors.IsNotFound(read.err):
-		case o.mayHoldData():
-			c.noteUnread(o, read.err)
-		default:
-			c.loss.NoteUnread(o.Target, read.err)
+
+		switch live, err := c.live(ctx, o.Target); {
+		case err != nil:
+			c.loss.NoteUnread(o.Target, err)
+		case live != nil:
+			c.changes = append(c.changes, loss.Change{Target: o.Target, Before: live, Recorded: o.Manifest})
 		}
 	}
-	c.loss.Delete(ctx, c.env.Cluster, deletions...)
-}
-
-func (o chartObject) mayHoldData() bool {
-	custom := !scheme.Scheme.IsGroupRegistered(o.Group) // an operator may keep data for any custom resource
-	return custom || slices.Contains([]string{"PersistentVolumeClaim", "PersistentVolume", "Namespace", "StatefulSet", "Job", "Secret"}, o.Kind)
-}
-
-func (c *helmChange) noteUnread(o chartObject, err error) {
-	c.loss.Lines = append(c.loss.Lines, fmt.Sprintf("Data may be lost. Could not check %s: %s", o.Target, cluster.Explain(err)))
-}
-
-type liveObject struct {
-	live *unstructured.Unstructured
-	err  error
-}
-
-// readAll reads objects from the cluster.
-func (c *helmChange) readAll(ctx context.Context, objects []chartObject) []liveObject {
-	all := make([]liveObject, len(objects))
-
-	actions.AtOnce(objects, func(i int, o chartObject) {
-		all[i].live, all[i].err = c.live(ctx, o)
-	})
-
-	return all
 }
 
 // noteReconcilers finds who reverts a change of the release. Flux marks the manifests, and Argo CD only the live objects.
 func (c *helmChange) noteReconcilers(ctx context.Context, current []chartObject) {
-	for i, read := range c.readAll(ctx, current) {
-		c.loss.NoteReconciler(cmp.Or(read.live, current[i].Manifest))
+	c.readAll(ctx, current)
+
+	for _, o := range current {
+		live, _ := c.live(ctx, o.Target) // what changes the object reports a failure
+		c.loss.NoteReconciler(cmp.Or(live, o.Manifest))
 	}
 }
 
 // replace notes what Helm does to get from the objects of one revision to those of another (pkg/kube/client.go).
 func (c *helmChange) replace(ctx context.Context, now, to []chartObject) {
 	c.noteReconcilers(ctx, now)
-	for i, read := range c.readAll(ctx, to) {
-		o := to[i]
-		c.applied = append(c.applied, o.Target)
-		var from *unstructured.Unstructured
-		if i := slices.IndexFunc(now, func(was chartObject) bool { return was.is(o.Target) }); i >= 0 {
-			from = now[i].Manifest
-		}
-		switch {
-		case read.err == nil:
-			c.loss.Apply(ctx, c.env.Cluster, o.Target, read.live, from, o.Manifest)
-		case apierrors.IsNotFound(read.err):
-			c.loss.Apply(ctx, c.env.Cluster, o.Target, nil, from, o.Manifest)
-		case loss.HoldsData(o.Target):
-			c.noteUnread(o, read.err)
-		default: // the current manifest is the best guess
-			c.loss.Apply(ctx, c.env.Cluster, o.Target, from, from, o.Manifest)
-		}
-	}
+	c.write(ctx, now, to)
+
 	var gone, kept []chartObject
 	for _, o := range now {
 		if slices.ContainsFunc(c.applied, o.is) {
 			continue
 		}
-		live, err := c.live(ctx, o) // here, Helm goes by the annotation in the cluster
-		if err != nil {
-			live = o.Manifest
-		}
-		if helm.RollbackKeeps(live) {
+
+		live, _ := c.live(ctx, o.Target) // here, Helm goes by the annotation in the cluster
+		if helm.RollbackKeeps(cmp.Or(live, o.Manifest)) {
 			kept = append(kept, o)
 		} else {
 			gone = append(gone, o)
@@ -164,7 +136,7 @@ func (c *helmChange) hooks(ctx context.Context, r *helm.Release, event string) {
 		if o.Kind == "Job" || o.Kind == "Pod" || o.Kind == "CustomResourceDefinition" { // what is left of the last run, or never deleted
 			continue
 		}
-		if _, err := c.live(ctx, o); !apierrors.IsNotFound(err) {
+		if live, err := c.live(ctx, o.Target); live != nil || err != nil {
 			replaced = append(replaced, o)
 		}
 	}
