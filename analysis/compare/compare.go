@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -98,6 +99,7 @@ type Progress struct {
 	Read, All int      // kinds
 	Same      int      // objects
 	Masked    int      // values that were not compared, because a dump has them masked or redacted
+	Unproven  []string // the objects that are the same only as far as masks show, and may have been written; untrusted text
 	Unread    []string // which kinds were not compared, and why; untrusted text
 }
 
@@ -215,9 +217,9 @@ type objects struct {
 	essences   map[name][]byte
 	withPorts  map[name][]byte // of Services: the same node ports are no difference, whoever has chosen them
 	oneCluster bool
-	sealed     error            // they are encrypted, so the essences are nil
-	versions   map[name]version // of Secrets
-	writes     map[name]version // of all objects; nil for a dump, which may have been edited
+	sealed     error // they are encrypted, so the essences are nil
+	versions   map[name]version
+	isDump     bool // it may have been edited, so versions do not vouch for what is readable
 	stored     bool
 	unknown    func(name) bool // whether a missing object may have existed; nil if all were read
 	leftOut    error           // names the objects whose version a history lacks
@@ -231,8 +233,10 @@ func (all objects) isAbsent(n name) bool {
 // isSameWrite reports whether nobody wrote an object between two states. It may still look different, because an API server
 // defaults and prunes what it reads from etcd.
 func (all objects) isSameWrite(other objects, n name) bool {
-	write := all.writes[n]
-	return all.stored != other.stored && write.uid != "" && write.resourceVersion != "" && write == other.writes[n]
+	a, b := all.versions[n], other.versions[n]
+	sameVersion := a.uid != "" && a.resourceVersion != "" && a.uid == b.uid && a.resourceVersion == b.resourceVersion
+
+	return all.stored != other.stored && !all.isDump && !other.isDump && sameVersion
 }
 
 func (s *side) read(ctx context.Context, r cluster.Resource, selection string, other *side) (all objects, err error) {
@@ -240,21 +244,15 @@ func (s *side) read(ctx context.Context, r cluster.Resource, selection string, o
 	own, has := s.has[full]
 	all = objects{as: r.GVR(), essences: map[name][]byte{}, withPorts: map[name][]byte{}, oneCluster: s.cluster != "" && s.cluster == other.cluster}
 	all.versions = map[name]version{}
-	if all.stored = s.stored; s.dump == nil {
-		all.writes = map[name]version{}
-	}
+	all.stored = s.stored
+	all.isDump = s.dump != nil
 	take := func(o *unstructured.Unstructured) {
 		if !manifests.Remade(full, o) && (r.Namespaced || watchers.Selects(selection, o.GetName())) {
 			n := name{o.GetNamespace(), o.GetName()}
 			all.essences[n] = essence(manifests.WithoutAllocatedPorts(o), all.oneCluster)
-			if all.writes != nil {
-				all.writes[n] = version{o.GetUID(), o.GetResourceVersion()}
-			}
-			switch full {
-			case "services":
+			all.versions[n] = versionOf(o)
+			if full == "services" {
 				all.withPorts[n] = essence(o, all.oneCluster)
-			case "secrets":
-				all.versions[n] = versionOf(o)
 			}
 		}
 	}
@@ -356,10 +354,14 @@ func between(ctx context.Context, of cluster.Resource, a, b objects, redaction r
 			pair := redaction.align([2][]byte{was, is}, versions)
 			counts.Masked += pair.masked
 
-			if pair.equal() || a.withPorts[n] != nil && redaction.align([2][]byte{a.withPorts[n], b.withPorts[n]}, versions).equal() {
-				counts.Same++
-			} else {
+			looksSame := pair.equal() || a.withPorts[n] != nil && redaction.align([2][]byte{a.withPorts[n], b.withPorts[n]}, versions).equal()
+			switch {
+			case !looksSame:
 				add(n, Changed, pair.describe(ctx)...)
+			case pair.unproven:
+				counts.Unproven = append(counts.Unproven, of.Kind+" "+strings.TrimPrefix(n.namespace+"/"+n.name, "/"))
+			default:
+				counts.Same++
 			}
 		}
 	}

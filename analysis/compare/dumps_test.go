@@ -25,6 +25,7 @@ type dumpCase struct {
 	Files        map[string]string
 	Selection    string
 	Want, Unread []string
+	Unproven     []string
 	Masked       int
 }
 
@@ -50,7 +51,7 @@ func (c dumpCase) serveLive(t *testing.T) *testorigin.Origin {
 	texts := encodeWithDefaults(t, c.Live)
 	live := testorigin.New()
 
-	if kind := c.Live[0].GroupVersionKind(); kind.Kind == "Secret" { // PutYAML would replace UIDs and resourceVersions
+	if kind := c.Live[0].GroupVersionKind(); c.Live[0].GetUID() != "" { // PutYAML would replace UIDs and resourceVersions
 		live.PutJSON(kind, true, texts...)
 		return live
 	}
@@ -93,6 +94,9 @@ func (c dumpCase) check(t *testing.T, states [2]watchers.Origin, direction *stri
 
 	if slices.Sort(got); !slices.Equal(got, c.Want) || end.Masked != c.Masked {
 		t.Errorf("got %q and %d masked, want %q and %d", got, end.Masked, c.Want, c.Masked)
+	}
+	if slices.Sort(end.Unproven); !slices.Equal(end.Unproven, c.Unproven) {
+		t.Errorf("unproven: %q, want %q", end.Unproven, c.Unproven)
 	}
 	for _, part := range c.Unread {
 		if !strings.Contains(strings.Join(end.Unread, "; "), part) {

@@ -29,18 +29,16 @@ func redactionOf(sides [2]side) redaction {
 	}
 }
 
-// version stands in for the values of a masked Secret.
+// version stands in for the masked values of an object.
 type version struct {
 	uid             types.UID
 	resourceVersion string
+	generation      int64
+	isSecret        bool
 }
 
 func versionOf(o *unstructured.Unstructured) version {
-	if o.GetKind() != "Secret" || o.GetAPIVersion() != "v1" {
-		return version{}
-	}
-
-	return version{o.GetUID(), o.GetResourceVersion()}
+	return version{o.GetUID(), o.GetResourceVersion(), o.GetGeneration(), o.GetKind() == "Secret" && o.GetAPIVersion() == "v1"}
 }
 
 // alignedPair is the essences of one object, in which a value that either side has masked is masked on both.
@@ -48,6 +46,7 @@ type alignedPair struct {
 	redaction
 	essences [2][]byte
 	masked   int
+	unproven bool // the object may have been written, so equal masks may hide a change
 
 	rewritten       string    // how the version of a masked Secret differs
 	withoutVersions [2][]byte // the essences before that was added
@@ -74,13 +73,21 @@ func (r redaction) align(essences [2][]byte, versions [2]version) alignedPair {
 		_ = utiljson.Unmarshal(essences[i], &objects[i].Object) // essence has encoded them
 	}
 
-	if pair.alignValues(objects[0].Object, objects[1].Object); pair.masked == 0 {
+	onlyInSpec := pair.alignObjects(objects[0].Object, objects[1].Object)
+	if pair.masked == 0 {
 		return pair
 	}
 	pair.essences = encodeBoth(objects)
 
-	switch a, b := versions[0], versions[1]; {
-	case r.twoClusters, a == b, a.resourceVersion == "", b.resourceVersion == "":
+	a, b := versions[0], versions[1]
+	hasVersions := !r.twoClusters && a.resourceVersion != "" && b.resourceVersion != ""
+	sameSpec := a.uid == b.uid && a.generation > 0 && a.generation == b.generation
+
+	switch {
+	case hasVersions && (a == b || onlyInSpec && sameSpec):
+		return pair
+	case !hasVersions || !a.isSecret: // other objects are written for many reasons, such as their status
+		pair.unproven = true
 		return pair
 	case a.uid != b.uid:
 		pair.rewritten = "UID differs (values are masked)"
@@ -104,6 +111,24 @@ func encodeBoth(objects [2]unstructured.Unstructured) (both [2][]byte) {
 	}
 
 	return both
+}
+
+// alignObjects changes both in place, and reports whether all masked values are in the spec.
+func (p *alignedPair) alignObjects(a, b map[string]any) (onlyInSpec bool) {
+	inSpec := 0
+	for key := range a {
+		if _, both := b[key]; !both {
+			continue
+		}
+
+		before := p.masked
+		a[key], b[key] = p.alignValues(a[key], b[key])
+		if key == "spec" {
+			inSpec = p.masked - before
+		}
+	}
+
+	return inSpec == p.masked
 }
 
 // alignValues changes maps and lists in place.

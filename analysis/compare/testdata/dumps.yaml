@@ -1,5 +1,5 @@
 # dump is the output of kubectl get, and live the cluster. Objects default to v1 and the namespace shop.
-# want has the differences; unread has parts of what was not compared.
+# want has the differences; unread has parts of what was not compared; unproven has the objects whose masks may hide a change.
 only one namespace and one kind were collected:
   dump:
   - {kind: ConfigMap, metadata: {name: old}}
@@ -33,6 +33,36 @@ masked Secrets:
   want: [changed keys, changed recreated, changed written]
   masked: 4
 
+a password of the same length may be another one:
+  dump:
+  - {kind: ConfigMap, metadata: {name: same, uid: a, resourceVersion: "1"}, data: &hidden {db_password: "<masked, 11 bytes>"}}
+  - {kind: ConfigMap, metadata: {name: rotated, uid: b, resourceVersion: "1"}, data: *hidden}
+  - {kind: ConfigMap, metadata: {name: plain, uid: c, resourceVersion: "1"}, data: {host: db}}
+  live:
+  - {kind: ConfigMap, metadata: {name: same, uid: a, resourceVersion: "1"}, data: {db_password: madeUp01xyz}}
+  - {kind: ConfigMap, metadata: {name: rotated, uid: b, resourceVersion: "2"}, data: {db_password: madeUp02abc}}
+  - {kind: ConfigMap, metadata: {name: plain, uid: c, resourceVersion: "2"}, data: {host: db}}
+  unproven: [ConfigMap shop/rotated]
+  masked: 2
+
+the generation vouches for the spec:
+  dump:
+  - apiVersion: apps/v1
+    kind: Deployment
+    metadata: {name: status, uid: a, resourceVersion: "1", generation: 1}
+    spec: &spec {selector: null, strategy: {}, template: {metadata: {annotations: &note {password: "<masked, 7 bytes>"}}, spec: {containers: null}}}
+  - {apiVersion: apps/v1, kind: Deployment, metadata: {name: rotated, uid: b, resourceVersion: "1", generation: 1}, spec: *spec}
+  - {apiVersion: apps/v1, kind: Deployment, metadata: {name: annotated, uid: c, resourceVersion: "1", generation: 1, annotations: *note}, spec: *spec}
+  live:
+  - apiVersion: apps/v1
+    kind: Deployment
+    metadata: {name: status, uid: a, resourceVersion: "2", generation: 1}
+    spec: &live {template: {metadata: {annotations: &clear {password: hunter2}}}}
+  - {apiVersion: apps/v1, kind: Deployment, metadata: {name: rotated, uid: b, resourceVersion: "2", generation: 2}, spec: *live}
+  - {apiVersion: apps/v1, kind: Deployment, metadata: {name: annotated, uid: c, resourceVersion: "2", generation: 1, annotations: *clear}, spec: *live}
+  unproven: [Deployment shop/annotated, Deployment shop/rotated]
+  masked: 4
+
 the text around a marker is compared:
   dump:
   - {kind: ConfigMap, metadata: {name: same, resourceVersion: "1"}, data: &url {url: "db://***HIDDEN***:5432"}}
@@ -43,6 +73,7 @@ the text around a marker is compared:
   - {kind: ConfigMap, metadata: {name: port}, data: {url: "db://10.0.0.1:6432"}}
   - {kind: ConfigMap, metadata: {name: line}, data: {file: "password: hunter2\ndebug: true\n"}}
   want: [changed line, changed port]
+  unproven: [ConfigMap shop/same]
   masked: 3
 
 a stated length is compared:
@@ -57,6 +88,7 @@ a stated length is compared:
   - {kind: ConfigMap, metadata: {name: oc}, data: {secret: hunter2, proxy: "http://bob:hunter2@proxy"}}
   - {apiVersion: example.io/v1, kind: Database, metadata: {name: number}, spec: {password: 1234567}}
   want: [changed appended, changed longer]
+  unproven: [ConfigMap shop/oc, Database shop/number]
   masked: 5
 
 a marker in the live cluster is a value:

@@ -227,7 +227,7 @@ func (p *Diff) summary() (string, theme.Style) {
 	a, b := c.states[0].Name, c.states[1].Name
 	text := fmt.Sprintf("From %s to %s: %d removed, %d added, %d changed, %s unchanged.",
 		a, b, c.counts[compare.Removed], c.counts[compare.Added], c.counts[compare.Changed], figure.Count(c.Same))
-	if len(c.counts) == 0 {
+	if len(c.counts) == 0 && c.Unproven == nil {
 		text = fmt.Sprintf("%s compared: no differences between %s and %s.", figure.Plural(c.Same, "object"), a, b)
 	}
 	if only := p.Opened.Where; only != nil { // the unchanged objects are those of the whole namespace
@@ -240,6 +240,9 @@ func (p *Diff) summary() (string, theme.Style) {
 	if c.Unread != nil {
 		return text + " Not compared: " + strings.Join(c.Unread, "; ") + ".", theme.Warn
 	}
+	if c.Unproven != nil {
+		return text, theme.Warn
+	}
 	return text, theme.Dim
 }
 
@@ -248,7 +251,12 @@ func (c *comparison) describeMasked() string {
 		return ""
 	}
 
-	return figure.Plural(c.Masked, "masked value") + " could not be compared"
+	text := figure.Plural(c.Masked, "masked value") + " could not be compared"
+	if c.Unproven != nil {
+		text += ", and may differ in " + figure.Some(slices.Sorted(slices.Values(c.Unproven)), 4)
+	}
+
+	return text
 }
 
 // Doubt is for print.
@@ -279,10 +287,13 @@ func (p *Diff) Print(wide bool) (views.Printed, bool, error) {
 	return p.Pane.Print(wide)
 }
 
-// Outcome says, once it was printed, whether the states differ, and whether all kinds could be compared.
+// Outcome says, once it was printed, whether the states differ, and whether all kinds could be compared. Masked
+// values that may differ leave the outcome open only if nothing else differs.
 func (p *Diff) Outcome() (differ, complete bool) {
 	c := p.result.Load()
-	return len(c.counts) > 0, c.Unread == nil
+	differ = len(c.counts) > 0
+
+	return differ, c.Unread == nil && (differ || c.Unproven == nil)
 }
 
 // WriteAll writes the difference of each object, once the list was printed.
