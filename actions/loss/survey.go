@@ -54,6 +54,7 @@ type shared struct {
 	controllers memo.Map[listing, []*unstructured.Unstructured]
 	daemonSets  memo.Map[types.NamespacedName, *appsv1.DaemonSet]
 	metadata    memo.Map[listing, []dependent]
+	disks       memo.Map[struct{}, volumesByDisk]
 	owners      memo.Map[ownerKey, *unstructured.Unstructured]
 
 	// [Survey.Expect] sets these before the first check.

@@ -42,6 +42,7 @@ var triggers = []rule{
 
 	// persistentvolume syncVolume; external-snapshotter; apiextensions pruning
 	{(*Survey).checkReclaiming, creation | update, of("persistentvolumes"), fields("spec.persistentVolumeReclaimPolicy", "spec.claimRef")},
+	{(*Survey).checkSharedDisk, creation | update, of("persistentvolumes"), fields("spec.persistentVolumeReclaimPolicy")},
 	{(*Survey).checkSnapshotPolicy, update, of("volumesnapshotcontents.snapshot.storage.k8s.io"), fields("spec.deletionPolicy")},
 	{(*Survey).checkDefinition, update, of(crds), fields("spec.versions", "spec.conversion", "spec.preserveUnknownFields")},
 
