@@ -1,9 +1,7 @@
 package cluster
 
 import (
-	"bufio"
 	"context"
-	"io"
 	"net"
 	"net/url"
 	"regexp"
@@ -69,35 +67,21 @@ func onLoopback(address string) bool {
 	return u.Hostname() == "localhost" || ip.IsLoopback() || ip.IsUnspecified()
 }
 
-var (
-	serverIDLine   = regexp.MustCompile(`^etcd_server_id\{server_id="([0-9a-f]+)"\} `)
-	activePeerLine = regexp.MustCompile(`^etcd_network_active_peers\{.*Remote="([0-9a-f]+)".*\} (\S+)`)
-)
+var activePeerLine = regexp.MustCompile(`^etcd_network_active_peers\{.*Remote="([0-9a-f]+)".*\} (\S+)`)
 
 // ActivePeers reads the peers from the metrics of the member with an ID. It returns nil if there are no such metrics.
 func (e *Etcd) ActivePeers(ctx context.Context, m *Member, id uint64) ActivePeers {
-	ctx, cancel := context.WithTimeout(ctx, StatusTimeout)
-	defer cancel()
-
-	for _, address := range e.MetricsURLs(m) {
-		peers, owner := ActivePeers{}, uint64(0)
-		err := e.ReadMetrics(ctx, address, func(body io.Reader) error {
-			lines := bufio.NewScanner(body)
-			for lines.Scan() {
-				if found := serverIDLine.FindStringSubmatch(lines.Text()); found != nil {
-					owner, _ = strconv.ParseUint(found[1], 16, 64)
-				} else if found := activePeerLine.FindStringSubmatch(lines.Text()); found != nil {
-					peer, _ := strconv.ParseUint(found[1], 16, 64)
-					value, _ := strconv.ParseFloat(found[2], 64)
-					peers[peer] = value > 0
-				}
-			}
-			return lines.Err()
-		})
-		if err == nil && owner == id {
-			return peers
-		}
+	series, ok := e.scrape(ctx, m, id, activePeerLine)
+	if !ok {
+		return nil
 	}
 
-	return nil
+	peers := ActivePeers{}
+	for _, found := range series {
+		peer, _ := strconv.ParseUint(found[1], 16, 64)
+		value, _ := strconv.ParseFloat(found[2], 64)
+		peers[peer] = value > 0
+	}
+
+	return peers
 }

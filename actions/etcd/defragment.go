@@ -72,6 +72,9 @@ func (q *quorum) mayPause(name string) error {
 		return actions.Refuse("CORRUPT alarm on %s: investigate the corruption before defragmenting", q.whose(as[0]))
 	}
 	for _, o := range q.members {
+		if q.mismatched(o) {
+			return refuseMismatched(o, "it could become leader during a defragmentation")
+		}
 		if o.learner {
 			return actions.Refuse("%s is a learner that is still catching up. Defragmenting can stall its snapshot transfer and, before etcd 3.5.23 and 3.6.5, corrupt the database", o)
 		}

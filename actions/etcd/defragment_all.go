@@ -132,6 +132,8 @@ func planMoveAway(ctx context.Context, c *cluster.Cluster, t actions.Target) (tr
 	switch {
 	case to == nil:
 		return transfer{}, actions.Refuse("cannot transfer leadership: no other voting member is reachable and connected to %s", lead)
+	case q.mismatched(to):
+		return transfer{}, refuseMismatched(to, "it must not become leader")
 	case q.lag(to) > maxLag:
 		return transfer{}, actions.Refuse("all other voting members are far behind (%s lags by %s): let them catch up first", to, entries(q.lag(to)))
 	}

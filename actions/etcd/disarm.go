@@ -9,6 +9,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"fathom/actions"
+	"fathom/actions/loss"
 	"fathom/cluster"
 	"fathom/internal/impact"
 	"fathom/keymap"
@@ -25,7 +26,7 @@ func disarm() actions.Action {
 	return actions.Action{
 		ID: "etcd.disarm", Title: "Disarm alarms", Verb: "alarm-deactivate", Etcd: true, Resources: []string{"etcd"},
 		Key:  keymap.Key{Keys: "D", Help: "disarm alarms"},
-		Risk: actions.Reversible, Exclusive: true, Preview: previewDisarm,
+		Risk: actions.Reversible, Exclusive: true, Preview: previewDisarm, Loses: loss.Of(unknownQuotas),
 		Steps: func(ctx context.Context, c *cluster.Cluster, r actions.Request) ([]actions.Step, error) {
 			q, err := planDisarm(ctx, c, r.Target, r.Override)
 			if err != nil {
@@ -52,7 +53,7 @@ func planDisarm(ctx context.Context, c *cluster.Cluster, t actions.Target, overr
 		return q, errNoLeader
 	}
 	if len(q.raised(pb.AlarmType_NOSPACE)) > 0 {
-		if err := q.room(); err != nil {
+		if err := q.room(ctx); err != nil {
 			return q, err
 		}
 	}
@@ -65,18 +66,45 @@ func planDisarm(ctx context.Context, c *cluster.Cluster, t actions.Target, overr
 	return q, nil
 }
 
-// room refuses while a database is too close to its quota. Members before etcd 3.6 do not report their quota. In that
-// case nothing is known, and etcd raises the alarm again if necessary.
-func (q *quorum) room() error {
+// readQuotas finds out the quota of each member that responds. The status has none before etcd 3.6, and before 3.6.6
+// none for the default. It then comes from the metrics, as in :members.
+func (q *quorum) readQuotas(ctx context.Context) {
+	actions.AtOnce(q.members, func(_ int, m *member) {
+		m.quota = m.status.GetDbSizeQuota()
+		if m.status != nil && m.quota <= 0 {
+			m.quota = q.etcd.Quota(ctx, m.conn, m.id)
+		}
+	})
+}
+
+// unknownQuotas says so if fathom cannot tell whether disarming NOSPACE is premature.
+func unknownQuotas(ctx context.Context, c *cluster.Cluster, t actions.Target) ([]string, error) {
+	q, err := lookAt(ctx, c, t)
+	if err != nil || len(q.raised(pb.AlarmType_NOSPACE)) == 0 {
+		return nil, err
+	}
+
+	q.readQuotas(ctx)
+	unknown := slices.DeleteFunc(slices.Clone(q.members), func(m *member) bool { return m.status == nil || m.quota > 0 })
+	if len(unknown) == 0 {
+		return nil, nil
+	}
+
+	return []string{fmt.Sprintf("The quota of %s is unknown, so the database may still be full and raise NOSPACE again. To check it, set --etcd-metrics-urls.", names(unknown))}, nil
+}
+
+// room refuses while a database is too close to its quota. For an unknown quota, see [unknownQuotas].
+func (q *quorum) room(ctx context.Context) error {
 	for _, m := range q.unreachable() {
 		if !m.learner {
 			return actions.Refuse("%s is unreachable, so its database size is unknown. Recover the member first", m)
 		}
 	}
+	q.readQuotas(ctx)
 	for _, m := range q.members {
-		if s := m.status; s != nil && s.DbSizeQuota > 0 && float64(s.DbSize) >= roomBelow*float64(s.DbSizeQuota) {
+		if s := m.status; m.quota > 0 && float64(s.DbSize) >= roomBelow*float64(m.quota) {
 			return actions.Refuse("the database on %s is still too large: %s of a %s quota (%s in use). New writes would raise NOSPACE again. Press n to compact and defragment first",
-				m, bytes(s.DbSize), bytes(s.DbSizeQuota), bytes(s.DbSizeInUse))
+				m, bytes(s.DbSize), bytes(m.quota), bytes(s.DbSizeInUse))
 		}
 	}
 	return nil
@@ -106,8 +134,8 @@ func (q *quorum) note(a cluster.Alarm) string {
 	case i < 0 || a.Kind != pb.AlarmType_NOSPACE:
 		return ""
 	}
-	if s := q.members[i].status; s != nil && s.DbSizeQuota > 0 {
-		return fmt.Sprintf(" (database size %s, quota %s)", bytes(s.DbSize), bytes(s.DbSizeQuota))
+	if m := q.members[i]; m.quota > 0 {
+		return fmt.Sprintf(" (database size %s, quota %s)", bytes(m.status.DbSize), bytes(m.quota))
 	}
 	return ""
 }
@@ -127,7 +155,7 @@ func (q *quorum) disarm(a cluster.Alarm, t actions.Target) actions.Step {
 				return fmt.Sprintf("%s has no %s alarm: nothing was sent", q.whose(a), a.Kind), nil
 			}
 			if a.Kind == pb.AlarmType_NOSPACE {
-				if err := q.room(); err != nil {
+				if err := q.room(ctx); err != nil {
 					return "", err
 				}
 			}

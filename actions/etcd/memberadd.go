@@ -61,6 +61,8 @@ func planAddLearner(ctx context.Context, c *cluster.Cluster, t actions.Target, i
 		err = actions.Refuse("%s: cannot add a member to an unhealthy cluster. Recover or remove unhealthy members first", q.absent())
 	case q.leader() == nil:
 		err = errNoLeader
+	case q.mismatched(q.leader()):
+		err = refuseMismatched(q.leader(), "a new member must not copy its data")
 	case used != nil:
 		err = actions.Refuse("%s already uses this peer URL: peer URLs must be unique", used)
 	case slices.ContainsFunc(q.members, func(m *member) bool { return m.name == name }):

@@ -30,7 +30,7 @@ func planPromote(ctx context.Context, c *cluster.Cluster, t actions.Target) (*qu
 	if err != nil {
 		return nil, nil, err
 	}
-	switch voters, well := len(q.voting(false))+1, len(q.voting(true))+1; {
+	switch voters, well := len(q.voting(false))+1, len(q.healthy())+1; {
 	case !m.learner:
 		err = actions.Refuse("%s is not a learner: it is already a voting member", m)
 	case m.name == "":
@@ -95,7 +95,7 @@ func removeMember() actions.Action {
 }
 
 // removal describes the cluster after removing a voting member: how many voters there would be, and how many of them
-// respond.
+// are healthy.
 type removal struct {
 	q            *quorum
 	m            *member
@@ -107,7 +107,7 @@ func planRemove(ctx context.Context, c *cluster.Cluster, t actions.Target, overr
 	if err != nil {
 		return removal{}, err
 	}
-	p := removal{q: q, m: m, voters: len(without(q.voting(false), m.id)), well: len(without(q.voting(true), m.id))}
+	p := removal{q: q, m: m, voters: len(without(q.voting(false), m.id)), well: len(without(q.healthy(), m.id))}
 	switch {
 	case q.leader() == nil:
 		return p, errNoLeader
@@ -117,13 +117,6 @@ func planRemove(ctx context.Context, c *cluster.Cluster, t actions.Target, overr
 		return p, actions.Refuse("%s is the only voting member and cannot be removed", m)
 	case q.sender(m.id) == nil:
 		return p, actions.Refuse("cannot remove %s: no other voting member is healthy", m)
-	}
-	// A member that responds does not help the quorum if it is far behind, or if an alarm says that its data cannot be
-	// trusted.
-	for _, o := range without(q.voting(true), m.id) {
-		if q.lag(o) > maxLag || q.corrupt(o) {
-			p.well--
-		}
 	}
 	if phrase := "lose the quorum"; p.well < cluster.Majority(p.voters) && override != phrase {
 		return p, &actions.Refusal{
@@ -262,7 +255,7 @@ func lostByWrongPeers(ctx context.Context, c *cluster.Cluster, t actions.Target)
 	if err != nil {
 		return nil, err
 	}
-	up, voters := len(without(q.voting(true), m.id)), len(q.voting(false))
+	up, voters := len(without(q.healthy(), m.id)), len(q.voting(false))
 	if m.learner || voters == 1 || up >= cluster.Majority(voters) {
 		return nil, nil
 	}

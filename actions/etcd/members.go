@@ -29,12 +29,16 @@ type member struct {
 	conn    *cluster.Member    // nil if none of our connections reaches it
 	status  *pb.StatusResponse // nil if it did not answer
 	err     error              // why it did not answer
+	quota   int64              // in bytes; 0 if unknown, and before [quorum.readQuotas]
 }
 
 func (m *member) String() string { return actions.MemberName(m.name, m.id) }
 
 // quorum is the current state of an etcd cluster: its members, read linearizably, and the status of each.
-type quorum struct{ members []*member }
+type quorum struct {
+	etcd    *cluster.Etcd
+	members []*member
+}
 
 // lookAt asks all members in parallel, each with its own deadline. It fails if no member can return the member list
 // linearizably, or if an action on the whole cluster (t) was confirmed for a different one.
@@ -60,7 +64,7 @@ func lookAt(ctx context.Context, c *cluster.Cluster, t actions.Target) (*quorum,
 	if id := fmt.Sprintf("%x", clusterID); t.Member == 0 && id != t.UID {
 		return nil, &actions.ConflictError{Reason: fmt.Sprintf("the endpoints now belong to etcd cluster %s, but you confirmed this change for %s: nothing was sent", id, t)}
 	}
-	q := &quorum{}
+	q := &quorum{etcd: c.Etcd()}
 	for _, l := range list {
 		m := &member{id: l.ID, name: l.Name, learner: l.IsLearner, peers: l.PeerURLs, clients: l.ClientURLs, err: errors.New("no configured endpoint belongs to this member")}
 		for _, a := range answers {

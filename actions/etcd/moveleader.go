@@ -50,6 +50,8 @@ func planTransfer(ctx context.Context, c *cluster.Cluster, t actions.Target) (tr
 		return transfer{}, actions.Refuse("%s has no contact with the leader, so a transfer would block writes: check peer connectivity first", to)
 	case q.lag(to) > maxLag:
 		return transfer{}, actions.Refuse("%s is %d entries behind, so a transfer would block writes: let it catch up first", to, q.lag(to))
+	case q.mismatched(to):
+		return transfer{}, refuseMismatched(to, "it must not become leader")
 	case q.corrupt(to):
 		return transfer{}, actions.Refuse("CORRUPT alarm on %s: a member with possibly corrupt data must not become leader", to)
 	case q.has(cluster.Alarm{Member: 0, Kind: pb.AlarmType_CORRUPT}):

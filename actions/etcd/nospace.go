@@ -71,17 +71,18 @@ func previewNospace(ctx context.Context, c *cluster.Cluster, t actions.Target, _
 		return nil, err
 	}
 	q := p.q
+	q.readQuotas(ctx)
 	notes := impact.Notes{impact.Critical.Says("A database has reached its quota, so etcd and the API server are rejecting all writes; reads and deletes still work. The API server cannot recover on its own, because its compaction requires a write.")}
 	var takes time.Duration
 	full := false
 	for _, m := range q.order() {
 		takes += defragTakes(m.status.DbSizeInUse)
-		quota := "quota unknown (not reported before etcd 3.6)"
-		if m.status.DbSizeQuota > 0 {
-			quota = "quota " + bytes(m.status.DbSizeQuota)
+		quota := "quota unknown (requires etcd 3.6 or metrics)"
+		if m.quota > 0 {
+			quota = "quota " + bytes(m.quota)
 		}
 		notes = append(notes, impact.Plan.Says(fmt.Sprintf("%s: size %s, %s, in use %s.", m, bytes(m.status.DbSize), quota, bytes(m.status.DbSizeInUse))))
-		full = full || m.status.DbSizeQuota > 0 && float64(m.status.DbSizeInUse) > roomBelow*float64(m.status.DbSizeQuota)
+		full = full || m.quota > 0 && float64(m.status.DbSizeInUse) > roomBelow*float64(m.quota)
 	}
 	if full {
 		notes = append(notes, impact.Warning.Says("Compaction may not free enough space. In that case recovery stops before disarming, and you must delete keys (still allowed) or raise --quota-backend-bytes."))

@@ -146,6 +146,26 @@ func (q *quorum) corrupt(m *member) bool {
 	return q.has(cluster.Alarm{Member: m.id, Kind: pb.AlarmType_CORRUPT})
 }
 
+// mismatched reports whether a member's hash has differed in a comparison, and has not matched since. The only voter has
+// nobody to match, and its data is the cluster's.
+func (q *quorum) mismatched(m *member) bool {
+	return len(q.voting(false)) > 1 && q.etcd.IsMismatched(m.id)
+}
+
+func describeMismatch(m *member) string {
+	return fmt.Sprintf("%s had different data than other members in the last hash comparison", m)
+}
+
+// refuseMismatched returns the refusal for a mismatched member. consequence says what is therefore not done.
+func refuseMismatched(m *member, consequence string) error {
+	return actions.Refuse("%s, so %s. Replace the member that differs, or compare again (:consistency)", describeMismatch(m), consequence)
+}
+
+// healthy returns the voters that a quorum can rely on: they follow the leader closely, and their data is not in doubt.
+func (q *quorum) healthy() []*member {
+	return slices.DeleteFunc(q.voting(true), func(m *member) bool { return q.lag(m) > maxLag || q.corrupt(m) || q.mismatched(m) })
+}
+
 // target returns the member as the target of a step.
 func (m *member) target() actions.Target {
 	t := actions.Target{Kind: "Member", Resource: "members", Name: m.name, Member: m.id, UID: fmt.Sprintf("%x", m.id)}

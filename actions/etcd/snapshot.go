@@ -187,6 +187,9 @@ func previewSnapshot(ctx context.Context, c *cluster.Cluster, t actions.Target, 
 		notes = append(notes, impact.Warning.Says(fmt.Sprintf("CORRUPT alarm on %s. This member's data may also be corrupt: compare member hashes (:consistency) before relying on the snapshot.",
 			p.q.whose(as[0]))))
 	}
+	if p.q.mismatched(p.m) {
+		notes = append(notes, impact.Warning.Says(describeMismatch(p.m)+". Keep this snapshot as evidence, and do not restore from it unchecked."))
+	}
 	switch lead := p.q.leader(); {
 	case lead == nil:
 		notes = append(notes, impact.Warning.Says("No leader is reachable: the snapshot may be missing recent writes."))
@@ -285,7 +288,7 @@ func lookAtMembers(ctx context.Context, c *cluster.Cluster) (*quorum, error) {
 			return nil, err
 		}
 	}
-	q := &quorum{}
+	q := &quorum{etcd: c.Etcd()}
 	var errs []error
 	for _, a := range answers {
 		if a.Said == nil {

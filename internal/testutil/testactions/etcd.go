@@ -39,7 +39,8 @@ type Etcd struct {
 	Alarms    []*pb.AlarmMember
 	Keys      map[string]string
 	Quota     int64
-	KV        KV // the same on all members
+	Metrics   []string // as for --etcd-metrics-urls
+	KV        KV       // the same on all members
 }
 
 type Member struct {

@@ -50,6 +50,7 @@ func NewRig(t *testing.T, s Servers, known actions.Set) *Rig {
 	o.Etcd = cluster.EtcdOptions{Env: func(string) string { return "" }, HostRoot: t.TempDir(), Disabled: s.Etcd == nil, Why: "not in this test"}
 	if s.Etcd != nil {
 		o.Etcd.Endpoints = s.Etcd.endpoints()
+		o.Etcd.MetricsURLs = s.Etcd.Metrics
 	}
 	o.Dial = testclock.Dial
 	return Connect(t, o, known)

@@ -53,6 +53,9 @@ type Checker struct {
 	hashMu   sync.Mutex
 	hash     *HashRun
 	stopHash context.CancelFunc
+	// mismatched are the members whose hash has differed and not matched since, and mismatch the last run that found any.
+	mismatched []uint64
+	mismatch   *HashRun
 }
 
 // maxBreaches is how many breaches are kept.
@@ -210,10 +213,12 @@ func (c *Checker) couldTell(member uint64, now bool, at time.Time) time.Time {
 	return c.able[member]
 }
 
-// hashFindings returns the findings of the last comparison.
+// hashFindings returns the finding of a mismatch that no later comparison has cleared.
 func (c *Checker) hashFindings() []etcd.Finding {
-	h := c.Hash()
-	if h == nil || h.Running() || h.Verdict != Differs && h.Verdict != Apart {
+	c.hashMu.Lock()
+	h := c.mismatch
+	c.hashMu.Unlock()
+	if h == nil {
 		return nil
 	}
 	f := etcd.Finding{Finding: finding.Finding{Cause: FoundHash, Severity: finding.Critical, Since: h.Ended, Why: h.Text,

@@ -128,6 +128,27 @@ func (r *HashRun) judge() {
 	}
 }
 
+// mismatchedAfter returns the members that count as mismatched after this run, given those before it. Only agreeing with
+// a majority clears a member: two that are wrong in the same way may be the only ones that answered.
+func (r *HashRun) mismatchedAfter(before []uint64) (ids []uint64) {
+	agreeing := 0
+	for _, m := range r.Members {
+		if m.Verdict == Same {
+			agreeing++
+		}
+	}
+
+	for _, m := range r.Members {
+		differs := m.Verdict == Differs || m.Verdict == Apart
+		cleared := r.Voters == 1 || m.Verdict == Same && agreeing >= cluster.Majority(r.Voters)
+		if differs || slices.Contains(before, m.ID) && !cleared {
+			ids = append(ids, m.ID)
+		}
+	}
+
+	return ids
+}
+
 // comparable returns the voters whose hashes can be compared: the largest group with the same compact revision. It sets
 // Why for the others.
 func (r *HashRun) comparable() []*MemberHash {

@@ -142,8 +142,25 @@ func (c *Checker) compare(ctx context.Context, run *HashRun) {
 	run.Canceled = ctx.Err() != nil
 	run.Ended = time.Now()
 	run.judge()
+	c.noteMismatches(run)
 	c.publishHash(run)
 	c.report()
+}
+
+// noteMismatches keeps what a finished run has found, for the findings and for the guards of actions.
+func (c *Checker) noteMismatches(run *HashRun) {
+	c.hashMu.Lock()
+	defer c.hashMu.Unlock()
+
+	c.mismatched = run.mismatchedAfter(c.mismatched)
+	c.etcd.NoteMismatched(c.mismatched)
+
+	switch {
+	case len(c.mismatched) == 0:
+		c.mismatch = nil
+	case run.Verdict == Differs || run.Verdict == Apart:
+		c.mismatch = run
+	}
 }
 
 // askRevisions asks all voters in parallel for their latest revision.

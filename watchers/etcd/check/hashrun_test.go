@@ -1,6 +1,7 @@
 package check
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -38,6 +39,43 @@ func TestRemovedMembersAreNotCompared(t *testing.T) {
 	for _, h := range run.Members {
 		if h.ID == 0xa && (h.Phase != Failed || h.Why != "not in the member list") {
 			t.Errorf("%+v", h)
+		}
+	}
+}
+
+func TestMismatchLastsUntilAMajorityAgrees(t *testing.T) {
+	m := startMember(t)
+	k, _ := checked(t, m)
+
+	const silent = 0
+	for _, c := range []struct {
+		hashes []uint32 // of the members 1, 2, ...
+		want   []uint64
+	}{
+		{[]uint32{7, 7, 8}, []uint64{3}},
+		{[]uint32{7, 7, silent}, []uint64{3}},
+		{[]uint32{silent, silent, silent}, []uint64{3}},
+		{[]uint32{7, 7, 7}, nil},
+		{[]uint32{7, 7, 7, 8, 8}, []uint64{4, 5}},
+		{[]uint32{silent, silent, silent, 8, 8}, []uint64{4, 5}},
+		{[]uint32{7, 7, 7}, nil}, // the two were removed
+		{[]uint32{7, 8}, []uint64{1, 2}},
+		{[]uint32{7}, nil},
+	} {
+		run := &HashRun{Voters: len(c.hashes)}
+		for i, hash := range c.hashes {
+			run.Members = append(run.Members, MemberHash{ID: uint64(i + 1), Phase: Answered, Hash: hash})
+			if hash == silent {
+				run.Members[i].Phase = Failed
+			}
+		}
+
+		run.judge()
+		k.noteMismatches(run)
+
+		got := slices.DeleteFunc([]uint64{1, 2, 3, 4, 5}, func(id uint64) bool { return !k.etcd.IsMismatched(id) })
+		if findings := k.hashFindings(); !slices.Equal(got, c.want) || len(findings) != min(1, len(c.want)) {
+			t.Errorf("after %v: mismatched %v with %d findings, want %v", c.hashes, got, len(findings), c.want)
 		}
 	}
 }
