@@ -5,9 +5,9 @@
 // An action goes through these steps on a [Runner]:
 //
 //	Preflight  is it allowed?               -> Decision, with the missing permissions
-//	Preview    what will happen?            -> its impact, or a *Refusal
+//	Examine    what will happen?            -> for each target, its impact and its facts, or a *Refusal
 //	Confirm    the user has confirmed it    -> *Confirmation, good for one run
-//	Run        journal, do, verify, journal -> one Outcome per target
+//	Run        compare the facts, and write -> one Outcome per target, in the journal
 //
 // An action that takes several requests has Steps. Each is journalled, performed and verified separately, and the first
 // one that fails ends the action. See [Step].
@@ -22,6 +22,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/utils/ptr"
 
 	"fathom/cluster"
 	"fathom/internal/diff/edits"
@@ -70,11 +71,11 @@ type Target struct {
 	UID             string // metadata.uid; empty for Kind "Member"
 	// ResourceVersion is that of the selected row. It is recorded in the journal. It is not a precondition, because
 	// every status update of a busy object changes it. Actions that replace a value read the object again, compare the
-	// UID and Detail, and send the resourceVersion that they have just read.
+	// UID and the facts, and send the resourceVersion that they have just read.
 	ResourceVersion string
 	Member          uint64 // etcd member ID, for Kind "Member"
 	Endpoint        string // etcd client URL of the member; for information only, because members are found by ID
-	// Detail contains what the selected row knew. "replicas" is spec.replicas; scaling is refused if it has changed.
+	// Detail contains what the selected row knew. "replicas" is spec.replicas.
 	// "dbSize" is the size of a member's database in bytes, which shows after a lost answer whether it was
 	// defragmented, and "dbSizeInUse" how much of it is in use. "peerURLs" are a
 	// member's peer URLs, separated by commas, and "nextName" a name for a new member.
@@ -82,6 +83,14 @@ type Target struct {
 	// of identifies the cluster to which the target belongs, if that is known from the journal.
 	of cluster.Namespace
 }
+
+// targetID tells the targets of one confirmation apart. Several keys can have one revision, and a member has no UID.
+type targetID struct {
+	object impact.Object
+	uid    string
+}
+
+func (t Target) id() targetID { return targetID{t.Object(), t.UID} }
 
 // String returns the target as it appears in sentences: "Pod shop/cart-0", "Node node-1", "Member etcd-2
 // (8e9e05c52164694d)". It is untrusted text.
@@ -169,10 +178,7 @@ type Request struct {
 	At      time.Time // when it was begun
 	// Override is the phrase that the user typed to override a [Refusal].
 	Override string
-	Edits    []edits.Edit         // what the question said will change; see [Action.Try]
 	Shown    *cluster.Recognition // the cluster that the question named
-	// Lossless, for a step, means that the question named no loss of data for its object.
-	Lossless bool
 
 	elsewhere bool // the user has confirmed that it goes to another cluster's etcd
 	named     bool // the user has typed the name of the target
@@ -182,7 +188,19 @@ type Request struct {
 	dryRun    bool
 	keeper    *keeper
 	rollsOut  *bool // see [Request.NoteWrite]
+	facts     shownFacts
+	sent      *[]edits.Edit
 }
+
+// NoteEdits records the edits that Do is about to send, for Verify.
+func (r Request) NoteEdits(all []edits.Edit) {
+	if r.sent != nil {
+		*r.sent = all
+	}
+}
+
+// SentEdits returns what Do has last passed to [Request.NoteEdits].
+func (r Request) SentEdits() []edits.Edit { return ptr.Deref(r.sent, nil) }
 
 // Stopping reports whether the user has asked to stop. A Do that waits before it sends something returns a [StoppedError] then.
 func (r Request) Stopping() bool { return r.stopping != nil && r.stopping() }
@@ -240,10 +258,8 @@ type Action struct {
 	// longer can) or Unknown.
 	Verify  func(ctx context.Context, c *cluster.Cluster, r Request) (Status, string, error)
 	Timeout time.Duration // of Do; 0 means 15 s
-	// Try is set for actions that only change fields of an object. It is like Preview, and also returns the edits, so that
-	// exactly these are made. Decide returns them for a target about which nobody was asked.
-	Try    func(ctx context.Context, c *cluster.Cluster, t Target, input string) (Preview, error)
-	Decide func(ctx context.Context, c *cluster.Cluster, r Request) ([]edits.Edit, error)
+	// Try takes the place of Preview for an action that has more to report than notes, such as its edits or its facts. It may be nil.
+	Try func(ctx context.Context, c *cluster.Cluster, t Target, input string) (Preview, error)
 	// Follow returns a function that says how far the cluster is with what the action has begun, and is called until that is done. It may be nil.
 	Follow func(c *cluster.Cluster) func(context.Context, Target) (Course, error)
 	// Steps returns the requests of an action that needs several, in order, after reading the current state. It changes
@@ -350,6 +366,8 @@ type Refusal struct {
 	Reason, Override string
 	// Causes are what the API server does not accept in an object, one line each. It is empty for other refusals.
 	Causes []string
+	// Already is set if there is nothing to do, and completes a sentence about the target: "already uses this image".
+	Already string
 }
 
 func (r *Refusal) Error() string { return r.Reason }

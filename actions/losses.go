@@ -3,10 +3,8 @@ package actions
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -24,33 +22,9 @@ type LossCheck func(ctx context.Context, c *cluster.Cluster, query LossQuery) []
 type LossQuery struct {
 	Input   string
 	Targets []Target
-	// Again marks the check right before sending. Nobody reads its warnings, and it does not search all kinds again.
+	// Again marks the check of a few targets between two writes. It does not search all kinds again, nor count ready pods,
+	// which the earlier writes have changed.
 	Again bool
-}
-
-// Together returns a check that judges all marked targets at its first call, and answers from that for any of them.
-// Deleting either of two pods may be harmless, but not deleting both.
-func (check LossCheck) Together(marked []Target, timeout time.Duration) LossCheck {
-	byUID := map[string]Loss{}
-	var once sync.Once
-
-	return func(ctx context.Context, c *cluster.Cluster, query LossQuery) []Loss {
-		once.Do(func() {
-			ctx, cancel := context.WithTimeout(ctx, timeout)
-			defer cancel()
-
-			for i, loss := range check(ctx, c, LossQuery{Input: query.Input, Targets: marked}) {
-				byUID[marked[i].UID] = loss
-			}
-		})
-
-		losses := make([]Loss, len(query.Targets))
-		for i, t := range query.Targets {
-			losses[i] = byUID[t.UID]
-		}
-
-		return losses
-	}
 }
 
 // Loss is what follows from an action on one target. Its texts are untrusted.
@@ -62,7 +36,7 @@ type Loss struct {
 	OfAll   impact.Impact
 	Unread  error    // why further losses cannot be ruled out
 	Checked []Target // the objects whose writes were checked
-	AtRisk  []Target // those of them that Lines or Unread are about
+	Facts   Facts    // what the lines and notes stand for
 	// Claims are the volume claims that go, for the user's rules. One without a name stands for those that could not be read.
 	Claims []Target
 	// Versions are what the action writes. Beyond [MostVersions], they have only their target.
@@ -81,46 +55,18 @@ type Versions struct {
 // MostVersions limits the memory of a confirmation for thousands of objects.
 const MostVersions = 1000
 
-// Losses checks targets of a question that have no [Runner.Preview] of their own, and returns the preview of them all.
-func (r *Runner) Losses(ctx context.Context, a Action, input string, targets ...Target) (p Preview) {
-	for _, t := range targets {
-		forbidden, mustName := r.restrictedScaling(ctx, a, t)
-		p.MustName = cmp.Or(p.MustName, mustName)
+// facts adds those that any loss has, so that a check need only itemise what can grow.
+func (l Loss) facts(t Target) Facts {
+	facts := slices.Clone(l.Facts)
 
-		if forbidden != "" {
-			p.Notes = append(p.Notes, impact.Warning.Says(t.String()+" will be skipped. "+forbidden))
-		}
+	if len(l.Lines) > 0 {
+		facts = append(facts, Fact{Of: t.Object(), Part: "data", Text: strings.Join(Headed(t, l.Lines), " ")})
+	}
+	if l.Unread != nil {
+		facts = append(facts, Fact{Of: t.Object(), Part: "unknown loss", Text: t.String() + ": " + DescribeUnread(l.Unread)})
 	}
 
-	if a.Loses == nil {
-		return p
-	}
-
-	var lost []string
-	var claims []Target
-	unread := 0
-
-	for i, loss := range a.Loses(ctx, r.cluster, LossQuery{Input: input, Targets: targets}) {
-		lost, claims = append(lost, Headed(targets[i], loss.Lines)...), append(claims, loss.Claims...)
-		p.Notes, p.Versions = append(p.Notes, loss.Notes.About(targets[i].Object())...), append(p.Versions, loss.Versions...)
-		p.Destroys, p.OfAll = p.Destroys || loss.MustName, loss.OfAll
-
-		if loss.Unread != nil {
-			unread++
-		}
-	}
-
-	if forbidden, _ := r.restrictedClaims(claims); forbidden != "" {
-		lost = append(lost, "Some objects will be skipped. "+forbidden)
-	}
-	p.Notes = append(p.Notes, impact.Loss.Each(lost...)...)
-	if unread > 0 {
-		text := fmt.Sprintf("Could not check for data loss on %d of the objects.", unread)
-		p.Notes = append(p.Notes, impact.Note{Level: impact.Loss, Text: text, IsTransient: true})
-	}
-
-	p.Destroys = p.Destroys || len(lost) > 0 || unread > 0
-	return p
+	return facts
 }
 
 // Unchecked returns the note for a check that could not be made, because of some errors.
@@ -143,21 +89,48 @@ func DescribeUnread(err error) string {
 	return "Could not check for data loss: " + strings.TrimSuffix(cluster.Explain(err), ".") + "."
 }
 
-// addLosses adds the safety check to a preview. It says why the configuration does not allow the losses, or returns "".
-func (r *Runner) addLosses(ctx context.Context, a Action, t Target, input string, p *Preview) (forbidden string) {
-	loss := a.Loses(ctx, r.cluster, LossQuery{Input: input, Targets: []Target{t}})[0]
+// askLosses runs the safety check, with time for each batch of targets.
+func (r *Runner) askLosses(ctx context.Context, a Action, query LossQuery) []Loss {
+	batches := 1 + len(query.Targets)/mostAtOnce
 
-	lost := impact.Loss.Each(loss.Lines...)
-	if loss.Unread != nil {
-		doubt := Unchecked(DescribeUnread(loss.Unread), loss.Unread)
-		doubt.Level = impact.Loss
-		lost = append(lost, doubt)
+	ctx, cancel := context.WithTimeout(ctx, max(PreviewTimeout, a.PreviewTimeout)+time.Duration(batches)*time.Second)
+	defer cancel()
+
+	return a.Loses(ctx, r.cluster, query)
+}
+
+// addLosses adds the safety check to previews. It refuses the targets whose losses the configuration does not allow.
+func (r *Runner) addLosses(ctx context.Context, a Action, input string, all []*Examined) {
+	if a.Loses == nil || len(all) == 0 {
+		return
 	}
 
-	p.Notes, p.OfAll = slices.Concat(lost, loss.Notes, p.Notes), loss.OfAll
-	p.Destroys, p.Versions = len(lost) > 0 || loss.MustName, loss.Versions
-	p.announced = announcement{losses: len(lost) > 0, objects: loss.AtRisk, claims: loss.Claims}
+	query := LossQuery{Input: input}
+	for _, e := range all {
+		query.Targets = append(query.Targets, e.Target)
+	}
 
-	forbidden, p.MustName = r.restrictedClaims(loss.Claims)
-	return forbidden
+	losses := r.askLosses(ctx, a, query)
+
+	for i, loss := range losses {
+		lost := impact.Loss.Each(loss.Lines...)
+		if loss.Unread != nil {
+			doubt := Unchecked(DescribeUnread(loss.Unread), loss.Unread)
+			doubt.Level = impact.Loss
+			lost = append(lost, doubt)
+		}
+
+		e := all[i]
+		e.Notes = slices.Concat(lost, loss.Notes, e.Notes)
+		e.Facts = append(e.Facts, loss.facts(e.Target)...)
+		e.Destroys = e.Destroys || len(lost) > 0 || loss.MustName
+		e.Versions = append(e.Versions, loss.Versions...)
+		e.OfAll = loss.OfAll
+
+		forbidden, mustName := r.restrictedClaims(loss.Claims)
+		e.MustName = cmp.Or(e.MustName, mustName)
+		if forbidden != "" {
+			e.Err = &Refusal{Reason: forbidden}
+		}
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -46,7 +47,10 @@ func GetObject(ctx context.Context, c *cluster.Cluster, t Target, subresource st
 		return nil, err
 	}
 	get := func(ctx context.Context) (*unstructured.Unstructured, error) {
-		return Send(ctx, client.Get().AbsPath(t.Path(subresource)...))
+		path := t.Path(subresource)
+		return AsPreviewed(ctx, strings.Join(path, "/"), func() (*unstructured.Unstructured, error) {
+			return Send(ctx, client.Get().AbsPath(path...))
+		})
 	}
 	if t.UID == "" {
 		return Read(ctx, t.String(), get)

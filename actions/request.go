@@ -134,16 +134,18 @@ func ListAll[T, L runtime.Object](ctx context.Context, what string, list func(co
 	})
 }
 
+// mostAtOnce is how many reads or dry runs a confirmation sends at the same time.
+const mostAtOnce = 16
+
 // AtOnce calls do for all items, and returns when they are done. Only some run at the same time, so that a question costs
 // the API server little.
 func AtOnce[T any](all []T, do func(i int, item T)) {
-	const most = 8
 	if len(all) == 1 {
 		do(0, all[0])
 		return
 	}
 	var group errgroup.Group
-	group.SetLimit(most)
+	group.SetLimit(mostAtOnce)
 	for i, item := range all {
 		group.Go(func() error {
 			do(i, item)

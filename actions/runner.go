@@ -17,7 +17,6 @@ import (
 	"fathom/actions/journal"
 	"fathom/cluster"
 	"fathom/internal/diff/edits"
-	"fathom/internal/impact"
 )
 
 // Runner performs actions on one cluster and records them in the journal. It is safe for concurrent use.
@@ -36,13 +35,14 @@ type Runner struct {
 	unlocked     bool
 	leftovers    map[string]bool // see [Runner.Leftovers]
 	underWay     map[string]bool // by audit ID
+	running      map[*Confirmation]operation
 }
 
 // NewRunner returns a runner for a cluster. version is fathom's own, for the journal. known gives the changes in
 // the journal their titles; the runner performs any action.
 func NewRunner(c *cluster.Cluster, j *journal.Journal, version string, known Set) *Runner {
 	return &Runner{cluster: c, journal: j, version: version, known: known, VerifyFor: verifyFor,
-		leftovers: map[string]bool{}, underWay: map[string]bool{}}
+		leftovers: map[string]bool{}, underWay: map[string]bool{}, running: map[*Confirmation]operation{}}
 }
 
 // Cluster returns the cluster that the runner changes.
@@ -65,10 +65,9 @@ type Confirmation struct {
 	named     bool                 // the user typed the name of the target
 	shown     *cluster.Recognition // the cluster that the question named
 	used      bool                 // guarded by Runner.mu
-	// edits are the changes that the question named, by UID. There may be none for some of the targets.
-	edits map[string][]edits.Edit
-	// announced are the losses that the question named, by the UID of each target that it has previewed.
-	announced map[string]announcement
+	facts     shownFacts
+	skipped   map[targetID]string // why the question said that a target is left out
+	checked   checked
 	track     tracker
 	canKeep   func() error // tries once to write an undo record
 	drop      UndoDrop     // the recent undo records that the question gave up
@@ -99,13 +98,25 @@ func (r *Runner) Confirm(a Action, input string, targets ...Target) (*Confirmati
 		return nil, errors.New(why)
 	}
 	return &Confirmation{action: a, input: input, targets: append([]Target(nil), targets...), shown: r.cluster.Recognition(),
-		edits: map[string][]edits.Edit{}, announced: map[string]announcement{}, canKeep: sync.OnceValue(r.journal.CanKeep)}, nil
+		skipped: map[targetID]string{}, canKeep: sync.OnceValue(r.journal.CanKeep)}, nil
 }
 
-// Previewed records what the question said about a target, so that exactly this is done. Call it before the run.
-func (c *Confirmation) Previewed(t Target, p Preview) {
-	c.edits[t.UID], c.announced[t.UID] = p.Edits, p.announced
+// Previewed records what the question said, so that no more than this is done. Call it before the run.
+func (c *Confirmation) Previewed(all ...Preview) {
+	if c.facts == nil {
+		c.facts = shownFacts{}
+	}
+
+	for _, p := range all {
+		c.facts.add(p.Facts)
+	}
+	if len(all) > 0 {
+		c.facts.add(Harms(all[0].OfAll.Workloads))
+	}
 }
+
+// Skip records that the question left a target out. Nothing is sent for it, even if that has become possible.
+func (c *Confirmation) Skip(t Target, why string) { c.skipped[t.id()] = why }
 
 // Named records that the user typed the name of the target to confirm. Call it before the run.
 func (c *Confirmation) Named() { c.named = true }
@@ -140,158 +151,10 @@ func check(a Action, t Target, input string) error {
 	return nil
 }
 
-// Preflight checks whether the action is possible before the user is asked: read-only mode, the user's configuration, the
-// journal and, for the API server, the required permissions. An error means that this could not be checked.
-func (r *Runner) Preflight(ctx context.Context, a Action, t Target) (Decision, error) {
-	if r.cluster.ReadOnly() {
-		return Decision{Reason: ReadOnlyReason}, nil
-	}
-	if a.Etcd && !a.ChangesNothing && r.cluster.EtcdForward() != nil {
-		return Decision{Reason: cluster.ForwardRefusal}, nil
-	}
-	r.discover(ctx, t)
-	if why := r.Forbidden(a, t); why != "" {
-		return Decision{Reason: why}, nil
-	}
-	if err := r.journal.Check(ctx); err != nil {
-		return Decision{Reason: "changes are disabled, because the journal cannot be written: " + err.Error()}, nil
-	}
-	d := Decision{Allowed: true}
-	if a.Permission == nil {
-		return d, nil
-	}
-	if _, err := KubeOf(r.cluster); err != nil {
-		return Decision{}, err
-	}
-	var reasons []string // one for each thing, even if it takes several permissions
-	for _, p := range a.Permission(t) {
-		if err := r.checkServed(ctx, p); err != nil {
-			return Decision{Reason: err.Error()}, nil
-		}
-		may, err := r.cluster.Kube().Can(ctx, p)
-		if err != nil {
-			return Decision{}, err // the error says what was asked
-		}
-		if may.Allowed {
-			continue
-		}
-		reason := fmt.Sprintf("Forbidden: cannot %s (user %s).", phrase(a, p), cmp.Or(r.cluster.Identity().User, "unknown"))
-		if may.Reason != "" {
-			reason += " Reason: " + may.Reason
-		}
-		d.Allowed = false
-		d.Missing = append(d.Missing, p)
-		if !slices.Contains(reasons, reason) {
-			reasons = append(reasons, reason)
-		}
-	}
-	d.Reason = strings.Join(reasons, " ")
-	return d, nil
-}
-
-// ReadOnlyReason is the message of what is denied in read-only mode.
-const ReadOnlyReason = "fathom is in read-only mode: nothing can be changed"
-
-// phrase describes what an action may not do: "delete pods in shop", "patch deployments/scale in shop", "open a shell in shop".
-func phrase(a Action, p Permission) string {
-	s := p.Verb + " " + p.Resource
-	switch p.Subresource {
-	case "":
-	case "exec", "attach", "portforward", "ephemeralcontainers":
-		s = strings.ToLower(a.Title[:1]) + a.Title[1:]
-	default:
-		s += "/" + p.Subresource
-	}
-	if p.Namespace != "" {
-		return s + " in " + p.Namespace
-	}
-	return s
-}
-
-// Preview is what will happen to one target.
-type Preview struct {
-	Notes impact.Notes
-	OfAll impact.Impact // see [Loss]
-	// Effect is what an action with [Action.Try] does to the object.
-	Effect Effect
-	// MustName is the reason for which the user's configuration asks for the name, if only the steps of the action showed that.
-	MustName string
-	// Destroys means that data is lost, so that the name has to be typed.
-	Destroys bool
-	Edits    []edits.Edit // those of Effect that fathom will send
-	Versions []Versions   // see [Loss]
-
-	announced announcement
-}
-
-// Impact returns that of a change with only this target.
-func (p Preview) Impact() impact.Impact {
-	whole := impact.Impact{Notes: slices.Clone(p.Notes)}
-	whole.Add(p.OfAll)
-
-	return whole
-}
-
-// Effect is what a change does to an object.
-type Effect struct {
-	Before map[string]any
-	Wanted map[string]any // with the change
-	Stored map[string]any // what the API server would store: with its defaults, and with the changes of webhooks
-}
-
-// Preview finds out what will happen. It returns a *[Refusal] if fathom will not perform the action now, and a
-// *[ConflictError] if the object is no longer the one that the row showed. With a Refusal that can be overridden, it also
-// returns the notes for that case.
-func (r *Runner) Preview(ctx context.Context, a Action, t Target, input string) (p Preview, err error) {
-	if err := check(a, t, input); err != nil {
-		return p, err
-	}
-	if a.Etcd && !asked(r.cluster.Recognition().Etcd) {
-		r.Recognize(ctx, a) // finds out which keys belong to Kubernetes
-	}
-	if a.Try == nil {
-		p.Notes, err = a.Preview(ctx, r.cluster, t, input)
-	} else {
-		p, err = a.Try(ctx, r.cluster, t, input)
-	}
-	refused, _ := errors.AsType[*Refusal](err)
-	possible := err == nil || refused != nil && refused.Override != ""
-	if possible && a.Loses != nil {
-		if forbidden := r.addLosses(ctx, a, t, input, &p); forbidden != "" {
-			possible, err = false, &Refusal{Reason: forbidden}
-		}
-	}
-	if possible {
-		forbidden, mustName := r.restrictedScaling(ctx, a, t)
-		p.MustName = cmp.Or(p.MustName, mustName)
-		if forbidden != "" {
-			possible, err = false, &Refusal{Reason: forbidden}
-		}
-	}
-	if possible && a.Steps != nil && r.hasRules() {
-		try := DryRun(t, input)
-		if refused != nil {
-			try.Override = refused.Override
-		}
-		if steps, failed := a.Plan(ctx, r.cluster, try); failed == nil { // if it has, the run will say why
-			forbidden, mustName := r.restrictedSteps(a, t, steps)
-			if p.MustName = cmp.Or(p.MustName, mustName); forbidden != "" {
-				err = &Refusal{Reason: forbidden}
-			}
-		}
-	}
-	if p.Destroys && refused != nil { // the phrase is typed in place of the answer, which would be the name
-		refused.Override += ", " + t.Name
-	}
-	if err != nil {
-		err = fmt.Errorf("%s: %w", a.Title, err)
-	}
-	return p, err
-}
-
 // Run performs a confirmed action on its targets, one after the other, and returns one outcome for each, in order. It
 // also calls each with every outcome as it arrives, unless each is nil. It refuses a confirmation that has already been
-// run. If an outcome is unknown, the journal fails or the user stops the run, it does not touch the remaining targets.
+// run. If an outcome is unknown, the confirmation is out of date, the journal fails or the user stops the run, it does not
+// touch the remaining targets.
 // If ctx ends, it starts nothing new, but still verifies and records what has been sent.
 func (r *Runner) Run(ctx context.Context, c *Confirmation, each func(Outcome)) []Outcome {
 	outcomes := make([]Outcome, 0, len(c.targets))
@@ -299,6 +162,8 @@ func (r *Runner) Run(ctx context.Context, c *Confirmation, each func(Outcome)) [
 	if stop == "" {
 		defer r.end(c)
 		c.track.plan(perTarget(c))
+		r.noteRunning(c, c.targets)
+		defer r.noteRunning(c, nil)
 	}
 	for i, t := range c.targets {
 		if stop == "" && c.stopping() {
@@ -307,13 +172,17 @@ func (r *Runner) Run(ctx context.Context, c *Confirmation, each func(Outcome)) [
 		o := Outcome{Action: c.action.ID, Target: t, Status: Refused, Message: stop}
 		switch {
 		case stop != "":
+		case c.skipped[t.id()] != "":
+			o.Message = c.skipped[t.id()]
+			c.track.end(i, o)
 		case c.action.Steps != nil:
 			o = r.steps(ctx, c, t)
 		default:
 			c.track.begin(i)
-			o, stop = r.one(ctx, c, t, c.track.teller(i))
+			o, stop = r.one(ctx, c, i)
 			c.track.end(i, o)
 		}
+		r.noteDone(c, t)
 		outcomes = append(outcomes, o)
 		if each != nil {
 			each(o)
@@ -360,17 +229,20 @@ func (r *Runner) end(c *Confirmation) {
 	}
 }
 
-// one performs the action on one target. stop says why the remaining targets must not be touched, or is "".
-func (r *Runner) one(ctx context.Context, c *Confirmation, t Target, tell func(string, int64, int64)) (o Outcome, stop string) {
+// one performs the action on the target at i. stop says why the remaining targets must not be touched, or is "".
+func (r *Runner) one(ctx context.Context, c *Confirmation, i int) (o Outcome, stop string) {
+	t := c.targets[i]
 	req := newRequest(c, t)
-	req.tell = tell
+	req.tell = c.track.teller(i)
 	o = r.withJournal(ctx, c.action, req, nil, func(ctx context.Context) Outcome {
-		err := r.unannounced(ctx, c, t)
-		if err == nil && c.action.Decide != nil && req.Edits == nil {
-			req.Edits, err = c.action.Decide(ctx, r.cluster, req)
-		}
-		if err != nil {
-			return OutcomeOf(Unsent(err))
+		if c.action.Loses != nil {
+			req.Tell("checking again", 0, 0)
+			err := r.recheck(ctx, c, i)
+			req.Tell("", 0, 0)
+
+			if err != nil {
+				return OutcomeOf(Unsent(err))
+			}
 		}
 		return r.performUndoably(ctx, c, c.action, req)
 	})
@@ -379,6 +251,8 @@ func (r *Runner) one(ctx context.Context, c *Confirmation, t Target, tell func(s
 		stop = "not started: the journal cannot be written"
 	case o.unkept() != nil:
 		stop = "not started: the undo record cannot be written"
+	case o.outdated() != nil:
+		stop = "not started: the confirmation is out of date"
 	case o.Status == Unknown:
 		stop = fmt.Sprintf("not started: the outcome for %s is unknown", t)
 	}
@@ -387,7 +261,7 @@ func (r *Runner) one(ctx context.Context, c *Confirmation, t Target, tell func(s
 
 func newRequest(c *Confirmation, t Target) Request {
 	return Request{Target: t, Input: c.input, AuditID: string(uuid.NewUUID()), At: time.Now(), Override: c.override, elsewhere: c.elsewhere,
-		named: c.named, Shown: c.shown, Edits: c.edits[t.UID], stopping: c.stopping}
+		named: c.named, Shown: c.shown, facts: c.facts, sent: new([]edits.Edit), stopping: c.stopping}
 }
 
 // RunUnasked performs an action that has no question, such as opening a shell, within the user's rules. It records the

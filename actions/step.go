@@ -3,6 +3,7 @@ package actions
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -175,21 +176,25 @@ func (r *Runner) steps(ctx context.Context, c *Confirmation, t Target) Outcome {
 // planFor is the timeout for the reads before the first step.
 const planFor = 15 * time.Second
 
+func (a Action) planTimeout() time.Duration { return max(planFor, a.PreviewTimeout) }
+
 func (r *Runner) stepByStep(ctx context.Context, c *Confirmation, run Request) (o Outcome) {
-	planCtx, cancel := context.WithTimeout(ctx, planFor)
+	planCtx, cancel := context.WithTimeout(ctx, c.action.planTimeout())
 	steps, err := c.action.Plan(planCtx, r.cluster, run)
 	cancel()
-	if err == nil {
-		err = r.unannounced(ctx, c, run.Target)
+
+	// The check follows the plan, so that it sees all that the plan has. A new fact also explains a new refusal.
+	if _, isRefused := errors.AsType[*Refusal](err); err == nil || isRefused {
+		err = cmp.Or(r.recheck(ctx, c, 0), err)
 	}
 	if err != nil {
-		v := Judge(Unsent(err))
-		return Outcome{Status: v.Status, Message: v.Message}
+		return OutcomeOf(Unsent(err))
 	}
 	if forbidden, mustName := r.restrictedSteps(c.action, run.Target, steps); forbidden != "" || mustName != "" && !run.named {
 		return Outcome{Status: Denied, Message: cmp.Or(forbidden, notNamed+mustName)}
 	}
 	c.track.plan(waiting(steps))
+	r.noteRunning(c, targetsOf(run.Target, steps))
 	var rejected []string
 	for i, n := 0, 0; i < len(steps); i = n {
 		left := fmt.Sprintf("%d of %d steps completed", i, len(steps))
@@ -275,15 +280,25 @@ func (r *Runner) step(ctx context.Context, c *Confirmation, run Request, steps [
 	s := steps[i]
 	req := newRequest(c, s.Target)
 	req.tell, req.allowed = c.track.teller(i), true
-	said, previewed := c.announced[run.Target.UID]
-	req.Lossless = previewed && !containsObject(said.objects, s.Target)
 	notes := map[string]string{annotationRun: run.AuditID, annotationStep: fmt.Sprintf("%d/%d %s", i+1, len(steps), s.Title)}
 	a := c.action
 	a.Verb, a.Do, a.Verify, a.Timeout = s.Verb, s.Do, s.Verify, s.Timeout
 	c.track.begin(i)
 	did := r.withJournal(ctx, a, req, notes, func(ctx context.Context) Outcome { return r.performUndoably(ctx, c, a, req) })
 	c.track.end(i, did)
+	if s.Target.id() != run.Target.id() {
+		r.noteDone(c, s.Target)
+	}
 	return did
+}
+
+func targetsOf(whole Target, steps []Step) []Target {
+	targets := []Target{whole}
+	for _, s := range steps {
+		targets = append(targets, s.Target)
+	}
+
+	return targets
 }
 
 func waiting(steps []Step) []StepProgress {

@@ -53,6 +53,7 @@ type dialog struct {
 	scroller
 	follow bool // scroll with the steps, until the user scrolls
 
+	examined int // how many targets have been previewed
 	progress actions.Progress
 	stopping bool
 	outs     []actions.Outcome
@@ -177,8 +178,13 @@ func (d *dialog) phrase() string {
 // typing reports whether letters go into the text field.
 func (d *dialog) typing() bool { return d.stage == asking || d.phrase() != "" }
 
-// sync updates the progress of the run and reports whether it has changed.
+// sync updates the progress of the previews or the run, and reports whether it has changed.
 func (d *dialog) sync() bool {
+	if d.stage == preparing && d.c.Examined != nil {
+		was := d.examined
+		d.examined = d.c.Examined()
+		return d.examined != was
+	}
 	if d.stage != running || d.c.Progress == nil {
 		return false
 	}
@@ -239,6 +245,9 @@ func (m *Model) restore(d *dialog) {
 func (m *Model) close(d *dialog) {
 	d.closed = true
 	m.forget(d)
+	if d.c.Abandon != nil {
+		d.c.Abandon()
+	}
 }
 
 // forget removes a dialog from the screen, or from those that were put aside.
@@ -497,7 +506,7 @@ func (d *dialog) run(m *Model, override string) tea.Cmd {
 			if d.c.Ran != nil {
 				follow = d.c.Ran(outs)
 			}
-			if ask := m.askWithoutUndo(d, outs); ask != nil {
+			if ask := m.askForTheRest(d, outs); ask != nil {
 				return tea.Batch(m.acted(d.from, outs), ask, follow)
 			}
 			m.outcome(d, outs)

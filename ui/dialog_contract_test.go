@@ -16,14 +16,14 @@ import (
 	"fathom/ui/pane"
 )
 
-// crowd returns some Deployments, and the plan and a row for each. No two fare alike.
+// crowd returns some Deployments, which get the same change, and a row for each. No two rows are alike.
 func crowd(count int) (targets []actions.Target, whole impact.Impact) {
 	for i := range count {
 		name := fmt.Sprintf("payments-canary-7d9f8b6c5d-%05d", i)
 		target := actions.Target{Kind: "Deployment", Resource: "deployments", Namespace: "shop", Name: name, UID: name}
 
 		targets = append(targets, target)
-		whole.Notes = append(whole.Notes, impact.Will(target.Object(), fmt.Sprintf("will change: replicas %d → 200.", i+4)), impact.Routine.Says("Always true."))
+		whole.Notes = append(whole.Notes, impact.Will(target.Object(), "will change: image web:1 → 2."), impact.Routine.Says("Always true."))
 		whole.Workloads = append(whole.Workloads, impact.Workload{Object: target.Object(), Fate: impact.Rolled, Now: i + 4, Lowest: i + 3, After: 200})
 	}
 
@@ -103,6 +103,38 @@ func TestEveryConfirmationCanBeReadAtOnce(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestChangeThatDiffersIsOnScreen(t *testing.T) {
+	a, _ := registry.Lookup("workloads.image")
+
+	for _, size := range []struct{ w, h int }{{60, 15}, {80, 24}} {
+		s := newScreen(t, size.w, size.h, theme.Options{})
+
+		for _, odd := range []int{0, 3, 49} {
+			targets, whole := crowd(50)
+			whole.Notes[2*odd].Text = "will change: image postgres:16 → web:2."
+
+			s.confirmWith(a, targets, whole)
+			s.mustShow(t, "to continue", targets[odd].Name, "postgres:16", "49 Deployments", "web:1")
+			s.press("esc")
+		}
+	}
+}
+
+func TestLossesDoNotYieldToTheDiff(t *testing.T) {
+	s := newScreen(t, 80, 24, theme.Options{})
+	a, _ := registry.Lookup("objects.apply")
+	targets, whole := crowd(1)
+
+	harm(&whole)
+	for i := range 15 {
+		whole.Notes = append(whole.Notes, impact.Note{Level: impact.Warning, Text: fmt.Sprintf("Local data %d will be lost.", i), Destroys: true})
+	}
+
+	s.w.detail = diffOf(slices.Repeat([]string{"-  image: web:1"}, 9)...)
+	s.confirmWith(a, targets, whole)
+	s.mustShow(t, "PVC ledger is erased", "Local data 14 will be lost")
 }
 
 func TestDetailsHaveEverything(t *testing.T) {

@@ -54,7 +54,7 @@ func (d *dialog) text(m *Model, width, height int) (body, foot []line) {
 		}
 		foot = append(wrap(d.c.Action.Input.Prompt+":", width, theme.Default), line{field: true})
 	case preparing:
-		body = append(body, line{text: safe.Lit("checking permissions and current state…"), style: theme.Info})
+		body = append(body, d.checking()...)
 	case ready:
 		if d.prepared.IsRefused() {
 			body = slices.Concat(body, wrap(d.prepared.Denied, width, theme.Bad), d.keeps(width))
@@ -93,6 +93,17 @@ func (d *dialog) text(m *Model, width, height int) (body, foot []line) {
 		foot = append(foot, wrap(d.err, width, theme.Bad)...)
 	}
 	return body, foot
+}
+
+// checking shows how far the previews are.
+func (d *dialog) checking() []line {
+	lines := []line{{text: safe.Lit("checking permissions and current state…"), style: theme.Info}}
+	if all := len(d.c.Targets); all > 1 {
+		label := safe.Sprintf("%s of %s objects read", figure.Count(d.examined), figure.Count(all))
+		lines = append(lines, line{gauge: &chart.Gauge{Value: float64(d.examined), Total: float64(all), Label: label}})
+	}
+
+	return lines
 }
 
 // prompt says how to answer.

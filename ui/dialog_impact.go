@@ -23,10 +23,11 @@ const (
 
 // block is a part of a confirmation that can be cut short if the change is harmless.
 type block struct {
-	glyph rune
-	style theme.Style
-	text  string
-	least int // rows; 0 is 1
+	glyph  rune
+	style  theme.Style
+	text   string
+	least  int // rows; 0 is 1
+	isLoss bool
 }
 
 func (b block) wrapped(width int) []line { return b.clipped(width, len(b.text)+1) }
@@ -99,7 +100,7 @@ func (d *dialog) findings(g *theme.Glyphs) (blocks []block) {
 		}
 
 		glyph, style := lookOf(note.Level, g)
-		blocks = append(blocks, block{glyph: glyph, style: style, text: note.String()})
+		blocks = append(blocks, block{glyph: glyph, style: style, text: note.String(), isLoss: note.IsLoss()})
 	}
 
 	if more := unchecked - mostUnchecked; more > 0 {
@@ -119,9 +120,14 @@ func (d *dialog) findings(g *theme.Glyphs) (blocks []block) {
 	return blocks
 }
 
-// plans say what is changed. The name of a single target is never cut, because two long ones may differ only at the end.
+// plans say what is changed, the rarest change first. The name of a single target is never cut, because two long ones may
+// differ only at the end. Nor is a change, unless a diff or a checklist has it too.
 func (d *dialog) plans(width int) (blocks []block) {
 	notes, first := d.report().Notes.At(impact.Plan), d.c.Targets[0]
+	if len(d.c.Targets) > 1 {
+		slices.SortStableFunc(notes, func(a, b impact.Note) int { return len(a.Of) - len(b.Of) })
+	}
+
 	texts := make([]string, len(notes))
 	for i, note := range notes {
 		texts[i] = note.String()
@@ -135,17 +141,23 @@ func (d *dialog) plans(width int) (blocks []block) {
 		texts = slices.Insert(texts, 0, d.targetNames())
 	}
 
-	if d.isHarmless() {
-		least := max(len(wrap(first.String()+" will be changed", width-1, theme.Default)), min(len(d.c.Targets), 2))
+	isRepeated := len(d.prepared.Detail) > 0 || len(d.prepared.Items) > 0
+	if d.isHarmless() && isRepeated {
 		if !isNamed && len(texts) > 1 {
 			texts[0] += ":"
 		}
-		return []block{{text: strings.Join(texts, " "), least: least}}
+		return []block{{text: strings.Join(texts, " "), least: len(wrap(first.String()+" will be changed", width-1, theme.Default))}}
 	}
 
 	for _, text := range texts {
-		blocks = append(blocks, block{text: text})
+		blocks = append(blocks, block{text: text, least: len(wrap(text, width, theme.Default))})
 	}
+
+	// If all targets fare alike, the list behind the dialog shows which they are.
+	if len(texts) == 1 && len(notes) == 1 && len(notes[0].Of) > 1 {
+		blocks[0].least = min(blocks[0].least, max(len(wrap(notes[0].WithoutNames()+" (", width-1, theme.Default)), 2))
+	}
+
 	return blocks
 }
 
@@ -312,6 +324,19 @@ func (d *dialog) question(m *Model, width, room int) []line {
 	return slices.Clip(d.layout.rows)
 }
 
+// rowsOfLosses returns how many rows of the summary it takes to show every loss.
+func (d *dialog) rowsOfLosses(width int, g *theme.Glyphs) (upTo int) {
+	rows := 0
+	for _, b := range d.findings(g) {
+		rows += len(b.wrapped(width))
+		if b.isLoss {
+			upTo = rows
+		}
+	}
+
+	return upTo
+}
+
 func (d *dialog) layOutQuestion(m *Model, width, room int) []line {
 	g := m.o.Theme.Glyphs()
 	if d.isExpanded {
@@ -321,7 +346,11 @@ func (d *dialog) layOutQuestion(m *Model, width, room int) []line {
 
 	summary, diff := d.summary(width, g), diffRows(changedLines(d.prepared.Detail), width)
 
-	if most := room - min(len(diff), leastDiffRows); len(diff) > 0 && len(summary) > most && most > leastDiffRows {
+	most := room - min(len(diff), leastDiffRows)
+	yieldsToDiff := len(diff) > 0 && most > leastDiffRows
+	most = max(most, d.rowsOfLosses(width, g)+1)
+
+	if yieldsToDiff && len(summary) > most {
 		more := safe.Sprintf("%s: press %s", figure.Plural(len(summary)-most+1, "more line"), m.dialogKey(keymap.DialogForecast))
 		summary = append(summary[:most-1], line{text: more, style: theme.Warn | theme.Bold, glyph: g.Warn})
 	}

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
-	"time"
 
 	tea "charm.land/bubbletea/v2"
 
@@ -23,45 +22,36 @@ import (
 func (c *Catalog) Confirm(a pane.ActMsg) pane.Question {
 	a.Action = kubeactions.ForTarget(a.Action, a.Targets...)
 	a.Action.Risk = c.env.Runner.Risk(a.Action, a.Targets...)
-	var shown atomic.Pointer[cluster.Recognition] // the cluster that the question named
-	var told atomic.Pointer[[]previewed]          // what it said about the first targets
-	var drop atomic.Pointer[actions.UndoDrop]     // the undo records that it gave up
-	var counted atomic.Pointer[shownWorkloads]
+	var asked atomic.Pointer[question]
 	var running atomic.Pointer[actions.Confirmation]
-	var stopped, byName atomic.Bool
+	var stopped atomic.Bool
+	var examined atomic.Int64
+	open, abandon := context.WithCancel(context.Background())
 	q := pane.Question{
 		ActMsg: a, Where: c.where(a, c.env.Cluster.Recognition()), Name: nameToType(a.Targets[0]),
 		Prepare: func(input string) pane.Prepared {
-			p, previews, which, dropped := c.prepare(a, input)
-			drop.Store(&dropped)
-			told.Store(&previews)
-			shown.Store(which)
-			byName.Store(p.ByName)
-			counted.Store(&shownWorkloads{p.Report.Workloads, c.env.Now()})
+			ctx, cancel := context.WithCancel(c.env.Group.Context())
+			defer cancel()
+			defer context.AfterFunc(open, cancel)()
+
+			examined.Store(0)
+			p, shown := c.prepare(ctx, a, input, &examined)
+			asked.Store(&shown)
 			return p
 		},
+		Examined: func() int { return int(examined.Load()) },
+		Abandon:  abandon,
 		Run: func(input, override string) []actions.Outcome {
-			if harm := c.whatWorsened(a, input, counted.Load()); harm != "" {
-				message := "Nothing was sent: the ready pods have changed since the confirmation. " + harm
-				return []actions.Outcome{{Action: a.Action.ID, Target: a.Targets[0], Status: actions.Refused, Message: message}}
-			}
-
 			conf, err := c.env.Runner.Confirm(a.Action, input, a.Targets...)
 			if err != nil {
 				return []actions.Outcome{{Action: a.Action.ID, Target: a.Targets[0], Status: actions.Failed, Message: err.Error()}}
 			}
 			conf.Override(override)
-			if a.Action.Risk == actions.Critical || byName.Load() {
+			if a.Action.Risk == actions.Critical {
 				conf.Named()
 			}
-			conf.On(shown.Load())
-			if all := told.Load(); all != nil {
-				for _, p := range *all {
-					conf.Previewed(p.target, p.Preview)
-				}
-			}
-			if dropped := drop.Load(); dropped != nil {
-				conf.AnnouncedDrop(*dropped)
+			if shown := asked.Load(); shown != nil {
+				shown.bind(conf)
 			}
 			running.Store(conf)
 			if stopped.Load() { // before there was anything to stop
@@ -107,6 +97,27 @@ func (c *Catalog) Confirm(a pane.ActMsg) pane.Question {
 		a.Dialog(&q)
 	}
 	return q
+}
+
+// question is what a confirmation has shown.
+type question struct {
+	preparation
+	cluster *cluster.Recognition
+	drop    actions.UndoDrop // the undo records that it gave up
+}
+
+// bind limits a run to what was shown.
+func (q *question) bind(conf *actions.Confirmation) {
+	conf.On(q.cluster)
+	conf.Previewed(q.shown...)
+	conf.AnnouncedDrop(q.drop)
+
+	for _, skipped := range q.skipped {
+		conf.Skip(skipped.target, skipped.why)
+	}
+	if q.byName {
+		conf.Named()
+	}
 }
 
 // current reads the present value of an action's input. That of the first target is the suggestion for all.
@@ -195,28 +206,20 @@ func nameToType(t actions.Target) string {
 	return safe.String(t.Name).String()
 }
 
-// prepareTimeout limits the requests that are sent before a confirmation.
-const prepareTimeout = 8 * time.Second
+// prepareTimeout limits each of the reads before a confirmation.
+const prepareTimeout = actions.PreviewTimeout
 
 // prepare finds out which cluster an action will change, and how.
-func (c *Catalog) prepare(a pane.ActMsg, input string) (pane.Prepared, []previewed, *cluster.Recognition, actions.UndoDrop) {
-	timeout := max(prepareTimeout, a.Action.PreviewTimeout)
-	if len(a.Targets) > 1 && a.Action.Loses != nil && !a.Action.Etcd {
-		a.Action.Loses = a.Action.Loses.Together(a.Targets, prepareTimeout)
-		timeout += prepareTimeout
-	}
-	ctx, cancel := context.WithTimeout(c.env.Group.Context(), timeout)
-	defer cancel()
-
+func (c *Catalog) prepare(ctx context.Context, a pane.ActMsg, input string, examined *atomic.Int64) (pane.Prepared, question) {
 	which := c.env.Runner.Recognize(ctx, a.Action, a.Targets...)
-	found := c.preview(ctx, a, input)
+	found := c.preview(ctx, a, input, examined)
 
 	p := pane.Prepared{Denied: found.denied, Override: found.override, HasFailed: found.hasFailed, ByName: found.byName, Where: new(c.where(a, which))}
 	if p.IsRefused() {
 		if override := c.env.Cluster.Identity().Override; override != "" { // it may be the reason
 			p.Where.Description = safe.Sprintf("WARNING: %s", override)
 		}
-		return p, nil, which, nil
+		return p, question{cluster: which}
 	}
 
 	if r := actions.Elsewhere(a.Action, which); r != nil {
@@ -231,10 +234,12 @@ func (c *Catalog) prepare(a pane.ActMsg, input string) (pane.Prepared, []preview
 
 	p.Report, p.Forecast = found.impact.Report(), c.env.forecasterOf(a, found.versions, found.impact)
 	if a.Detail != nil {
+		ctx, cancel := context.WithTimeout(ctx, max(prepareTimeout, a.Action.PreviewTimeout))
+		defer cancel()
 		p.Detail = a.Detail(ctx, input)
 	}
 
-	return p, found.told, which, dropped
+	return p, question{found, which, dropped}
 }
 
 func notesOnUndo(a actions.Action, dropped actions.UndoDrop) impact.Notes {

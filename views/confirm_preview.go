@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"fathom/actions"
 	"fathom/cluster"
@@ -15,12 +16,6 @@ import (
 	"fathom/internal/impact"
 	"fathom/ui/pane"
 )
-
-// previewed is what a question says about a target.
-type previewed struct {
-	target actions.Target
-	actions.Preview
-}
 
 // preparation is what is found out about a change before its confirmation.
 type preparation struct {
@@ -30,79 +25,109 @@ type preparation struct {
 
 	impact   impact.Impact
 	versions []actions.Versions
-	told     []previewed
+	shown    []actions.Preview // only what the second check needs
+	skipped  []skippedTarget
 }
 
-// mostPreviewed is how many targets get a dry run. The others only pass the safety check.
-const mostPreviewed = 3
+// skippedTarget is one that cannot be changed, while others can.
+type skippedTarget struct {
+	target actions.Target
+	why    string
+}
 
-func (c *Catalog) preview(ctx context.Context, a pane.ActMsg, input string) (p preparation) {
+// preview examines every target. examined counts those that are done.
+func (c *Catalog) preview(ctx context.Context, a pane.ActMsg, input string, examined *atomic.Int64) (p preparation) {
 	if why := c.whyImpossible(a, input); why != "" {
 		return preparation{denied: why}
 	}
 
-	var mustName string
-	var cannot []string // why it is not possible for some of the targets
-	var others []actions.Target
-	var failed []previewed // no loss was named for these, so the check before sending must find none
+	limited, cancel := context.WithTimeout(ctx, prepareTimeout)
+	defer cancel()
+
+	switch d, err := c.env.Runner.Preflight(limited, a.Action, a.Targets...); {
+	case err != nil:
+		p.note(actions.Unchecked("Could not check permissions: "+cluster.Explain(err), err))
+	case !d.Allowed:
+		return preparation{denied: d.Reason}
+	}
 
 	p.impact.Workloads = a.Workloads
+	mustName := c.env.Runner.MustName(a.Action, a.Targets...) // Preflight has read the short names that rules use
+	var reasons []string
 
-	for _, t := range a.Targets {
-		switch d, err := c.env.Runner.Preflight(ctx, a.Action, t); {
-		case err != nil:
-			p.note(actions.Unchecked("Could not check permissions: "+cluster.Explain(err), err))
-		case !d.Allowed:
-			return preparation{denied: d.Reason}
-		}
+	for _, found := range c.env.Runner.Examine(ctx, a.Action, input, a.Targets, examined) {
+		refused := found.Refusal()
 
-		if len(p.told) == mostPreviewed {
-			others = append(others, t)
-			continue
-		}
-
-		about, err := c.env.Runner.Preview(ctx, a.Action, t, input)
-		if refused, ok := errors.AsType[*actions.Refusal](err); ok && len(a.Targets) == 1 {
+		switch {
+		case refused != nil && len(a.Targets) == 1:
 			p.denied, p.override = refused.Error(), refused.Override
-		} else if err != nil {
-			why, isTransient := whyNot(t, err)
-			cannot, failed, p.hasFailed = append(cannot, why), append(failed, previewed{target: t}), p.hasFailed || isTransient
+		case found.Err != nil:
+			reasons = append(reasons, p.leaveOut(found))
 			continue
+		case len(a.Targets) > 1:
+			found.Notes = aboutOneOfSeveral(found.Target, found.Notes)
 		}
 
-		p.told, mustName = append(p.told, previewed{t, about}), cmp.Or(mustName, about.MustName)
-		if len(a.Targets) > 1 {
-			about.Notes = aboutOneOfSeveral(t, about.Notes)
-		}
-		p.add(about)
+		mustName = cmp.Or(mustName, found.MustName)
+		p.add(found.Preview)
 	}
 
-	cannot = slices.Compact(cannot)
-	if len(cannot) > mostPreviewed {
-		cannot = append(cannot[:mostPreviewed], fmt.Sprintf("%d more objects cannot be changed.", len(cannot)-mostPreviewed))
-	}
-	if len(p.told) == 0 { // every action checks this again before it sends anything
-		return preparation{denied: strings.Join(cannot, "; "), hasFailed: p.hasFailed}
-	}
-	p.note(impact.Warning.Each(cannot...)...)
-
-	if len(others) > 0 {
-		about := c.env.Runner.Losses(ctx, a.Action, input, others...)
-		mustName = cmp.Or(mustName, about.MustName)
-
-		p.add(about)
-		p.note(planForOthers(a.Action, p.told[0].Notes, others)...)
+	if len(p.shown) == 0 {
+		return preparation{denied: summarizeReasons(reasons), hasFailed: p.hasFailed}
 	}
 
-	// Preflight has read the short names that rules use.
-	mustName = cmp.Or(c.env.Runner.MustName(a.Action, a.Targets...), mustName)
+	p.impact.Add(p.shown[0].OfAll)
+	if len(a.Targets) > 1 {
+		p.note(noteOnVariety(p.impact.Notes)...)
+	}
 	if mustName != "" {
 		p.byName = true
 		p.note(impact.Plan.Says("Your configuration requires typing the name: " + mustName))
 	}
 
-	p.told = append(p.told, failed...)
 	return p
+}
+
+// leaveOut notes why a target is not changed, and returns that reason.
+func (p *preparation) leaveOut(found actions.Examined) string {
+	why, isTransient := whyNot(found.Target, found.Err)
+	p.hasFailed = p.hasFailed || isTransient
+
+	// It stays in the run, which finds out whether there is still nothing to do.
+	if refused := found.Refusal(); refused != nil && refused.Already != "" {
+		p.note(impact.Will(found.Target.Object(), "will not change."))
+		return why
+	}
+
+	note := impact.Note{Level: impact.Warning, Text: "Skipped. " + why, Of: []impact.Object{found.Target.Object()}, IsTransient: isTransient}
+	p.note(note)
+	p.skipped = append(p.skipped, skippedTarget{found.Target, note.String()})
+
+	return why
+}
+
+// noteOnVariety withholds the all-clear if the changes take more rows than a small screen has.
+func noteOnVariety(notes impact.Notes) impact.Notes {
+	const most = 6
+
+	plans := impact.Impact{Notes: notes.At(impact.Plan)}.Report().Notes
+	if len(plans) <= most {
+		return nil
+	}
+
+	return impact.Info.Each("The objects differ: read all " + figure.Count(len(plans)) + " changes below.")
+}
+
+// summarizeReasons says why none of the targets can be changed.
+func summarizeReasons(reasons []string) string {
+	const most = 3
+
+	reasons = slices.Compact(reasons)
+	if len(reasons) > most {
+		reasons = append(reasons[:most], fmt.Sprintf("%d more objects cannot be changed.", len(reasons)-most))
+	}
+
+	return strings.Join(reasons, "; ")
 }
 
 // whyImpossible returns what needs no request, or "".
@@ -128,8 +153,10 @@ func (c *Catalog) whyImpossible(a pane.ActMsg, input string) string {
 func (p *preparation) note(notes ...impact.Note) { p.impact.Notes = append(p.impact.Notes, notes...) }
 
 func (p *preparation) add(about actions.Preview) {
-	p.impact.Add(about.Impact())
-	p.versions, p.byName = append(p.versions, about.Versions...), p.byName || about.Destroys
+	p.note(about.Notes...)
+	p.versions = append(p.versions, about.Versions...)
+	p.byName = p.byName || about.Destroys
+	p.shown = append(p.shown, actions.Preview{Facts: about.Facts, OfAll: about.OfAll})
 }
 
 // aboutOneOfSeveral names the target only in the first line about a loss, which the others continue.
@@ -141,24 +168,6 @@ func aboutOneOfSeveral(t actions.Target, notes impact.Notes) impact.Notes {
 
 	others := slices.DeleteFunc(slices.Clone(notes), func(n impact.Note) bool { return n.Level == impact.Loss })
 	return append(lost, others.About(t.Object())...)
-}
-
-// planForOthers is for the targets without a preview. Only the plan of a deletion is known to be the same for all.
-func planForOthers(a actions.Action, first impact.Notes, others []actions.Target) impact.Notes {
-	objects := make([]impact.Object, len(others))
-	for i, t := range others {
-		objects[i] = t.Object()
-	}
-
-	if plans := first.At(impact.Plan); a.Verb == "delete" && len(plans) > 0 && len(plans[0].Of) > 0 {
-		plans[0].Of = objects
-		return plans[:1]
-	}
-
-	return impact.Notes{
-		impact.Plan.Says("Also applies to " + figure.Plural(len(others), "other object") + "."),
-		{Level: impact.Routine, Text: "Checked for losses, but without a dry run.", Of: objects},
-	}
 }
 
 // whyNot says why a target cannot be changed, and whether another attempt may succeed.

@@ -115,7 +115,7 @@ func previewDefragment(ctx context.Context, c *cluster.Cluster, t actions.Target
 	notes := impact.Notes{
 		impact.Plan.Says(fmt.Sprintf("The database on %s will be rewritten (size %s, %s in use). This frees about %s.", m, bytes(size), bytes(used), bytes(max(0, size-used)))),
 		impact.Info.Says(fmt.Sprintf("Reads and writes on this member block during defragmentation. Expect %s, or minutes on a slow disk. etcd does not report progress.", about(defragTakes(used)))),
-		impact.Routine.Says(fmt.Sprintf("Requires up to %s of free disk space for the copy.", bytes(used))),
+		impact.Info.Says(fmt.Sprintf("Requires up to %s of free disk space for the copy.", bytes(used))),
 	}
 	if q.leader() == m && len(q.voting(false)) > 2 {
 		notes = append(notes, impact.Warning.Says("This member is the leader: transfer leadership first, or all writes will stall and an election will follow."))

@@ -128,10 +128,15 @@ func (p *Apply) Action() actions.Action {
 		Preview: func(ctx context.Context, c *cluster.Cluster, _ actions.Target, _ string) (impact.Notes, error) {
 			return p.preview(ctx, c)
 		},
-		Steps: func(_ context.Context, _ *cluster.Cluster, _ actions.Request) (steps []actions.Step, err error) {
+		Steps: func(ctx context.Context, c *cluster.Cluster, r actions.Request) (steps []actions.Step, err error) {
 			p.mu.Lock()
 			tried := p.tried
 			p.mu.Unlock()
+			if r.WasAsked() {
+				if err := p.checkUnchanged(ctx, c, tried); err != nil {
+					return nil, err
+				}
+			}
 			waits := map[string]bool{}
 			for i, o := range p.all {
 				e := tried[i]
@@ -227,7 +232,7 @@ func (p *Apply) preview(ctx context.Context, c *cluster.Cluster) (notes impact.N
 		}
 		tried[i] = e
 		whole := e.unpack()
-		notes = append(notes, willChange(o.Target, changes.Between(whole.Before, whole.Stored, ctx.Err).What))
+		notes = append(notes, willChange(o.Target, changes.Planned(whole.Before, whole.Stored, ctx.Err)))
 	}
 	p.mu.Lock()
 	p.tried = tried
@@ -323,7 +328,7 @@ func (e trial) edits() []edits.Edit {
 func (e trial) unlike(shown trial, t actions.Target) error {
 	if shown.Before == nil {
 		if e.Before != nil {
-			return &actions.ConflictError{Reason: fmt.Sprintf("%s was created by another client in the meantime: nothing was sent.", t)}
+			return actions.Outdated(t.String() + " was created by another client in the meantime.")
 		}
 		return nil
 	}
@@ -335,10 +340,10 @@ func (e trial) unlike(shown trial, t actions.Target) error {
 		}
 	}
 	if overwritten != nil {
-		return overtaken(t, e.Before, overwritten, overwritten)
+		return actions.Outdated(fmt.Sprintf("%s was modified by another client: %s.", t, strings.Join(sides(e.Before, overwritten, overwritten), "; ")))
 	}
 	if others := slices.DeleteFunc(e.owners, func(o string) bool { return slices.Contains(shown.owners, o) }); len(others) > 0 {
-		return &actions.ConflictError{Reason: fmt.Sprintf("%s has new field manager conflicts, so nothing was sent: %s.", t, strings.Join(others, ", "))}
+		return actions.Outdated(fmt.Sprintf("%s has new field manager conflicts: %s.", t, strings.Join(others, ", ")))
 	}
 	return nil
 }

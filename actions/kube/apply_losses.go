@@ -1,6 +1,7 @@
 package kube
 
 import (
+	"cmp"
 	"context"
 	"maps"
 
@@ -31,14 +32,37 @@ func changeOf(t actions.Target, effect actions.Effect) loss.Change {
 	return change
 }
 
-// recheck stops a step that has become destructive, because a field that the file leaves alone has changed.
+// recheck stops a step that has become destructive, because a field that the file leaves alone has changed. The fields that
+// it overwrites are for [trial.unlike] to compare: without a dry run, the confirmation did not know all of them.
 func recheck(ctx context.Context, c *cluster.Cluster, r actions.Request, effect actions.Effect) error {
-	if !r.Lossless {
+	if !r.WasAsked() {
 		return nil
 	}
 
 	result, err := loss.NewSurvey(c).Check(ctx, changeOf(r.Target, effect))
-	return actions.Unannounced(r.Target, result.Lost, err)
+	return r.Check(result.LossFacts(r.Target, err))
+}
+
+// checkUnchanged stops an apply before its first step if any object has changed in a way that its step would refuse.
+func (p *Apply) checkUnchanged(ctx context.Context, c *cluster.Cluster, tried []packed) error {
+	errs := make([]error, len(p.all))
+
+	actions.AtOnce(p.all, func(i int, o Applied) {
+		if tried[i].stored == nil || tried[i].untried {
+			return
+		}
+
+		shown := tried[i].unpack()
+		live, err := actions.GetObject(ctx, c, o.Target, "")
+		if err != nil || live.GetResourceVersion() == (&unstructured.Unstructured{Object: shown.Before}).GetResourceVersion() {
+			return // its step reports an error
+		}
+		if now, err := tryApply(ctx, c, o.Target, o.Object); err == nil {
+			errs[i] = now.unlike(shown, o.Target)
+		}
+	})
+
+	return cmp.Or(errs...)
 }
 
 // expected is [Apply.Effect], except that an object that could not be tried keeps what its file leaves out.

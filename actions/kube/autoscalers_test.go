@@ -112,11 +112,6 @@ func TestRulesAgainstScalingAWorkloadCoverItsRange(t *testing.T) {
 				t.Errorf("%s: the preview says %v", c.target, err)
 			}
 
-			ofOthers := strings.Join(r.Losses(t.Context(), scaleHPA(), "2-20", hpa).Notes.Lines(), " ")
-			if strings.Contains(ofOthers, "frozen") != c.forbids {
-				t.Errorf("%s: without a preview of its own, the confirmation says %q", c.target, ofOthers)
-			}
-
 			outcome := r.Act(idScaleHPA, "2-20", hpa)
 			if (outcome.Status == actions.Denied) != c.forbids || (len(api.Mutations()) == 0) != c.forbids {
 				t.Errorf("%s: %+v", c.target, outcome)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"reflect"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -22,8 +23,8 @@ import (
 )
 
 // Change is what an action does that only changes fields of one object. Everything else follows from it: the question
-// names the fields and their values as the API server would store them, and what was confirmed is exactly what is sent.
-// If somebody else has changed one of these fields meanwhile, nothing is sent. The change can be taken back later.
+// names the fields and their values as the API server would store them. If the change would by then overwrite another value
+// or another field, nothing is sent. The change can be taken back later.
 type Change struct {
 	// Edit changes the object that was just read. It returns a *Refusal if that would be pointless or harmful now. The
 	// result must only depend on the arguments.
@@ -54,7 +55,7 @@ func With(a actions.Action, change Change) actions.Action {
 	}
 	a.Verb, a.Loses = "patch", loss.OfWrites(ch.listWrites)
 	a.Undoable = !change.Final
-	a.Try, a.Decide, a.Do, a.Verify = ch.preview, ch.decide, ch.change, ch.changed
+	a.Try, a.Do, a.Verify = ch.preview, ch.change, ch.changed
 	return a
 }
 
@@ -108,7 +109,7 @@ func (a changing) tryChange(ctx context.Context, c *cluster.Cluster, t actions.T
 	}
 	p.Edits = edits.Between(before.Object, after.Object)
 	if len(p.Edits) == 0 {
-		return p, actions.Refuse("Nothing to change: %s %s", t, a.already())
+		return p, &actions.Refusal{Reason: fmt.Sprintf("Nothing to change: %s %s", t, a.already()), Already: a.already()}
 	}
 	var notes impact.Notes
 	stored := after
@@ -128,8 +129,12 @@ func (a changing) tryChange(ctx context.Context, c *cluster.Cluster, t actions.T
 		return p, actions.Rejected(err)
 	}
 	p.Effect = actions.Effect{Before: before.Object, Wanted: after.Object, Stored: stored.Object}
-	if what := changes.Between(before.Object, stored.Object, ctx.Err).What; len(what) > 0 {
-		notes = append(impact.Notes{willChange(t, what)}, notes...)
+	if what := changes.Planned(before.Object, stored.Object, ctx.Err); len(what) > 0 {
+		plan := willChange(t, what)
+		if !a.Final { // the time of the last restart is no difference
+			plan.Variant = variantOf(before, after)
+		}
+		notes = append(impact.Notes{plan}, notes...)
 	}
 	if a.Preview != nil {
 		notes = append(notes, a.Preview(ctx, c, t, before, stored)...)
@@ -141,36 +146,32 @@ func (a changing) tryChange(ctx context.Context, c *cluster.Cluster, t actions.T
 // attempts is how often a change is sent if something else in the object changes at the same moment.
 const attempts = 4
 
-// decide finds out which edits to make, if nobody was asked about them.
-func (a changing) decide(ctx context.Context, c *cluster.Cluster, r actions.Request) ([]edits.Edit, error) {
-	before, err := a.read(ctx, c, r.Target)
-	if err != nil {
-		return nil, err
-	}
-	after := before.DeepCopy()
-	if err := a.Edit(after, r); err != nil {
-		return nil, err
-	}
-	return edits.Between(before.Object, after.Object), nil
-}
-
-// change makes the edits that were confirmed. The API server refuses them if the object has changed since it was read.
-// Then nothing has happened, and it is read again.
-func (a changing) change(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
-	if r.Edits == nil {
-		var err error
-		if r.Edits, err = a.decide(ctx, c, r); err != nil {
-			return "", err
+// variantOf tells changes apart that read alike, but replace different values, such as long annotations.
+func variantOf(before, after *unstructured.Unstructured) string {
+	var replaced []string
+	for _, edit := range edits.Leaves(before.Object, after.Object) {
+		if text, ok := edit.Was.(string); ok {
+			replaced = append(replaced, text)
 		}
 	}
+
+	return actions.VersionOf(replaced)
+}
+
+// change edits the present version, if that overwrites only what was confirmed. The API server refuses the patch if the
+// object has changed since it was read. Then nothing has happened, and it is read again.
+func (a changing) change(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
 	for left := attempts; ; left-- {
 		before, err := a.read(ctx, c, r.Target)
 		if err != nil {
 			return "", err
 		}
 		after := before.DeepCopy()
-		if c := edits.Apply(after.Object, r.Edits); c != nil {
-			return "", overtaken(r.Target, before.Object, r.Edits, c)
+		if err := a.Edit(after, r); err != nil {
+			return "", actions.Unsent(err)
+		}
+		if err := r.Check(actions.Overwrites(r.Target, before, after)); err != nil {
+			return "", err
 		}
 		all := edits.Between(before.Object, after.Object)
 		if len(all) == 0 {
@@ -182,6 +183,7 @@ func (a changing) change(ctx context.Context, c *cluster.Cluster, r actions.Requ
 			}
 		}
 		r.NoteWrite(before, after)
+		r.NoteEdits(all)
 		stored, err := patchObject(ctx, c, r, a.Subresource, before.GetResourceVersion(), edits.Patch(before.Object, after.Object))
 		if apierrors.IsConflict(err) && left > 1 {
 			continue
@@ -199,14 +201,14 @@ func (a changing) change(ctx context.Context, c *cluster.Cluster, r actions.Requ
 // changed finds out whether the edits were made, after the answer was lost.
 func (a changing) changed(ctx context.Context, c *cluster.Cluster, r actions.Request) (actions.Status, string, error) {
 	return actions.SettleObject(ctx, c, r.Target, a.read, func(o *unstructured.Unstructured) (bool, string) {
-		if len(r.Edits) > 0 && edits.Made(o.Object, r.Edits) {
+		if sent := r.SentEdits(); len(sent) > 0 && edits.Made(o.Object, sent) {
 			return true, fmt.Sprintf("%s %s", r.Target, a.Done(r))
 		}
 		return false, r.Target.String() + " was not changed by this request"
 	})
 }
 
-// willChange says what will happen to an object. what comes from [changes.Between]: "replicas 3 → 5", "restarted".
+// willChange says what will happen to an object. what comes from [changes.Planned]: "replicas 3 → 5", "restarted".
 func willChange(t actions.Target, what []string) impact.Note {
 	var verbs, others []string
 	for _, w := range what {
@@ -236,6 +238,9 @@ func (a changing) listWrites(ctx context.Context, c *cluster.Cluster, t actions.
 	change := loss.Change{Target: t, Before: before, After: before.DeepCopy(), Kept: a.Kept, Scales: a.Subresource == "scale"}
 	if err := a.Edit(change.After, actions.DryRun(t, input)); err != nil {
 		return err
+	}
+	if reflect.DeepEqual(change.Before.Object, change.After.Object) { // nothing will be sent
+		return nil
 	}
 	if change.Scales {
 		change, err = withWholeObject(ctx, c, change)

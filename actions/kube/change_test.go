@@ -35,7 +35,7 @@ func testChangeIsWhatWasConfirmed(t *testing.T) {
 	api := testactions.NewAPI(t)
 	api.Seed()
 	r := newRig(t, testactions.Servers{API: api})
-	const input = "app=web:2 proxy=proxy:1"
+	const input = "app=web:2"
 	api.Set(webPath, web("web:1", "proxy:1", ""))
 	testactions.WantContains(t, r.Previewed("workloads.image", input, webTarget()), "web:1 → 2", "2 pods will be replaced")
 
@@ -52,7 +52,15 @@ func testChangeIsWhatWasConfirmed(t *testing.T) {
 	if o.Status != actions.Conflict || len(api.Mutations()) != 1 {
 		t.Fatalf("outcome %+v after %d changes", o, len(api.Mutations()))
 	}
-	testactions.WantContains(t, o.Message, "Deployment shop/web was modified by another client", "spec.template.spec.containers[app].image was web:1, is now web:9, and would become web:2")
+	testactions.WantContains(t, o.Message, "Another client modified spec.template.spec.containers[app].image of Deployment shop/web")
+
+	// The confirmation did not show a change of the second container, because it had the image that was typed.
+	const both = "app=web:2 proxy=proxy:1"
+	r.Previewed("workloads.image", both, webTarget())
+	api.Set(webPath, web("web:9", "proxy:7", ""))
+	if left, _ := actions.AskAgain(r.RunAll(r.Action("workloads.image"), both, webTarget())); len(left) != 1 || len(api.Mutations()) != 1 {
+		t.Errorf("asks again about %v after %d changes", left, len(api.Mutations()))
+	}
 }
 
 // If something else of the object changes between reading and writing, the API server refuses, and the change is made

@@ -65,7 +65,8 @@ func planDrain(ctx context.Context, c *cluster.Cluster, t actions.Target, overri
 	if len(f.leaving) == 0 && node.Spec.Unschedulable {
 		return f, actions.Refuse("%s is already drained", t)
 	}
-	if why, phrase := loss.OfPods(f.leaving); phrase != override && phrase != "" {
+	// Which pods and data the user has agreed to lose is for the second check to compare.
+	if why, phrase := loss.OfPods(f.leaving); phrase != "" && override == "" {
 		return f, &actions.Refusal{Reason: why, Override: phrase}
 	}
 	return f, nil

@@ -167,9 +167,10 @@ func testReplacedObjects(t *testing.T) {
 			t.Errorf("preview of %s: %v, want a conflict", tc.id, err)
 		}
 	}
-	stale := testactions.WorkloadTarget("Deployment")
-	stale.Detail = map[string]string{"replicas": "7"}
-	if o := r.Act("workloads.scale", "5", stale); o.Status != actions.Conflict || !strings.Contains(o.Message, "to 3 replicas (was 7)") {
+	scaled := testactions.WorkloadTarget("Deployment")
+	r.Previewed("workloads.scale", "5", scaled)
+	api.Set(testactions.ScalePath, strings.Replace(api.Objects[testactions.ScalePath], `"replicas":3`, `"replicas":7`, 1))
+	if o := r.Act("workloads.scale", "5", scaled); o.Status != actions.Conflict || !strings.Contains(o.Message, "modified spec.replicas") {
 		t.Errorf("scaled by somebody else: %+v", o)
 	}
 	if m := api.Mutations(); len(m) != 0 {

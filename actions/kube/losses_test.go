@@ -67,9 +67,9 @@ func testQuestionNamesTheClaimsThatGo(t *testing.T) {
 	} {
 		r, set := newRig(t, testactions.Servers{API: claimedAPI(t, tc.policy, "")}), testactions.WorkloadTarget("StatefulSet")
 		got := r.Previewed(tc.id, tc.input, set)
-		among := r.Losses(t.Context(), r.Action(tc.id), tc.input, set).Notes.At(impact.Loss).Lines()
-		if loses := tc.want != ""; r.Said[set.UID].Destroys != loses || (among != nil) != loses || !strings.Contains(got, tc.want) {
-			t.Errorf("%s %s with %s: %s\namong many: %q", tc.id, tc.input, tc.policy, got, among)
+		lost := r.Said[set.UID].Notes.At(impact.Loss).Lines()
+		if loses := tc.want != ""; r.Said[set.UID].Destroys != loses || (lost != nil) != loses || !strings.Contains(got, tc.want) {
+			t.Errorf("%s %s with %s: %s", tc.id, tc.input, tc.policy, got)
 		}
 	}
 }
@@ -92,14 +92,14 @@ func testUndoAndApplyNameTheClaimsThatGo(t *testing.T) {
 	r, set := newRig(t, testactions.Servers{API: api}), testactions.WorkloadTarget("StatefulSet")
 	back, err := editsOf(`[{"path":["spec","replicas"],"was":3,"is":2}]`)
 	testactions.Must(t, err)
-	testactions.WantContains(t, strings.Join(r.Losses(t.Context(), takeBack(actions.Undo{Subresource: "scale"}, back, nil, nil), "", set).Notes.At(impact.Loss).Lines(), " "), "data-cart-2")
+	testactions.WantContains(t, lostBy(r, takeBack(actions.Undo{Subresource: "scale"}, back, nil, nil), set), "data-cart-2")
 
 	var before, after unstructured.Unstructured
 	testactions.Must(t, before.UnmarshalJSON([]byte(cartSet(3, policy))))
 	testactions.Must(t, after.UnmarshalJSON([]byte(cartSet(2, policy))))
 	p := NewApply([]Applied{{Target: set, Object: &after}})
 	p.tried[0] = trial{Effect: actions.Effect{Before: before.Object, Stored: after.Object}}.pack()
-	testactions.WantContains(t, strings.Join(r.Losses(t.Context(), p.Action(), "", p.Target("file")).Notes.At(impact.Loss).Lines(), " "), "StatefulSet shop/cart: 1 PVC", "data-cart-2")
+	testactions.WantContains(t, lostBy(r, p.Action(), p.Target("file")), "StatefulSet shop/cart: 1 PVC", "data-cart-2")
 }
 
 func TestPolicyThatChangesAfterTheQuestion(t *testing.T) {
@@ -267,5 +267,10 @@ func testApplyNamesClaimsWithoutADryRun(t *testing.T) {
 	r, file := newRig(t, testactions.Servers{API: claimedAPI(t, policy, "")}), manifestOf(t, "spec: {replicas: 2}")
 	p := NewApply([]Applied{{Target: testactions.WorkloadTarget("StatefulSet"), Object: file}})
 	p.tried[0] = trial{Effect: actions.Effect{Before: manifestOf(t, cartSet(3, policy)).Object, Stored: file.Object}, untried: true}.pack()
-	testactions.WantContains(t, strings.Join(r.Losses(t.Context(), p.Action(), "", p.Target("file")).Notes.At(impact.Loss).Lines(), " "), "data-cart-2")
+	testactions.WantContains(t, lostBy(r, p.Action(), p.Target("file")), "data-cart-2")
+}
+
+// lostBy returns the losses that the safety check finds, without a preview.
+func lostBy(r *testactions.Rig, a actions.Action, t actions.Target) string {
+	return strings.Join(a.Loses(r.T.Context(), r.Cluster(), actions.LossQuery{Targets: []actions.Target{t}})[0].Lines, " ")
 }

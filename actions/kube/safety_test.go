@@ -107,25 +107,18 @@ func TestPVCDeletedWhileThePodsConfirmationIsOpen(t *testing.T) {
 	})
 }
 
-func TestAllKindsAreSearchedOnce(t *testing.T) {
-	testclock.Run(t, "two marked", func(t *testing.T) {
-		w := newWorld(t, map[string]json.RawMessage{"Database/a": []byte("{}"), "Database/b": []byte("{}")})
-		marked := []actions.Target{targetOf("Database/a"), targetOf("Database/b")}
+// All kinds are searched for the confirmation, and again before the first write, but not for each target.
+func TestAllKindsAreSearchedTwice(t *testing.T) {
+	testclock.Run(t, "three marked", func(t *testing.T) {
+		w := newWorld(t, map[string]json.RawMessage{"Database/a": []byte("{}"), "Database/b": []byte("{}"), "Database/c": []byte("{}")})
+		marked := []actions.Target{targetOf("Database/a"), targetOf("Database/b"), targetOf("Database/c")}
 
-		together := w.Action("objects.delete")
-		together.Loses = together.Loses.Together(marked, drainPreviewFor)
-
-		w.Said = map[string]actions.Preview{}
-		for _, target := range marked {
-			preview, err := w.Preview(t.Context(), together, target, "")
-			testactions.Must(t, err)
-			w.Said[target.UID] = preview
-		}
+		w.Examined("objects.delete", "", marked...)
 		w.Act("objects.delete", "", marked...)
 
 		sent := len(w.api.Mutations())
 		lists := slices.DeleteFunc(w.api.Log, func(r testactions.Request) bool { return r.Path != pathOf(targetOf("Backup")) })
-		if len(lists) != 1 || sent != 2 {
+		if len(lists) != 2 || sent != 3 {
 			t.Errorf("%d lists of Backups, and %d deletions", len(lists), sent)
 		}
 	})

@@ -12,7 +12,6 @@ import (
 	"fathom/actions"
 	"fathom/actions/loss"
 	"fathom/cluster"
-	"fathom/internal/figure"
 	"fathom/keymap"
 )
 
@@ -76,11 +75,6 @@ func scaling(a actions.Action) actions.Action {
 			want, err := parseReplicas(r.Input)
 			if err != nil {
 				return err
-			}
-			have := replicas(o)
-			if seen, err := strconv.ParseInt(r.Target.Detail[detailReplicas], 10, 64); err == nil && seen != have {
-				return &actions.ConflictError{Reason: fmt.Sprintf("another client scaled %s to %s (was %d): nothing was sent",
-					r.Target, figure.Plural(int(have), "replica"), seen)}
 			}
 			return unstructured.SetNestedField(o.Object, want, "spec", "replicas")
 		},

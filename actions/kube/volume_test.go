@@ -18,7 +18,7 @@ func TestDeletingAVolume(t *testing.T) {
 		"Bound Delete":    {"bound to PVC shop/data", "may also be deleted"},
 	} {
 		phase, policy, _ := strings.Cut(state, " ")
-		lines := loss.StoredData(t.Context(), nil, actions.Target{Resource: "persistentvolumes"}, &unstructured.Unstructured{Object: map[string]any{"status": map[string]any{"phase": phase},
+		lines, _ := loss.StoredData(t.Context(), nil, actions.Target{Resource: "persistentvolumes"}, &unstructured.Unstructured{Object: map[string]any{"status": map[string]any{"phase": phase},
 			"spec": map[string]any{"persistentVolumeReclaimPolicy": policy, "claimRef": map[string]any{"namespace": "shop", "name": "data"}}}})
 		for i := range want {
 			if len(lines) != len(want) || !strings.Contains(lines[i], want[i]) {

@@ -19,22 +19,68 @@ import (
 // change's position in the confirmation.
 type Writes func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string, check func(place int, change Change)) error
 
+// many is how many targets in a namespace make it crowded.
+const many = 16
+
+// together turns a check of all targets with one survey into a [actions.LossCheck].
+func together(check func(context.Context, *Survey, actions.LossQuery) []actions.Loss) actions.LossCheck {
+	return func(ctx context.Context, c *cluster.Cluster, query actions.LossQuery) []actions.Loss {
+		s := surveyFor(c, query)
+		losses := check(ctx, s, query)
+
+		// Two changes may each end one of the two pods that keep a PVC.
+		if s.isShared && !s.doomed.IsSuperset(s.ending) {
+			ending := s.ending
+			s = surveyFor(c, query)
+			s.doomed = ending
+			losses = check(ctx, s, query)
+		}
+
+		whole := s.Workloads(ctx)
+		for i := range losses {
+			losses[i].OfAll = whole
+		}
+
+		return losses
+	}
+}
+
+func surveyFor(c *cluster.Cluster, query actions.LossQuery) *Survey {
+	s := NewSurvey(c)
+	s.again = query.Again
+
+	marked := map[string]int{} // by namespace
+	for _, t := range query.Targets {
+		marked[t.Namespace]++
+		if t.Namespace != "" && marked[t.Namespace] > many {
+			s.crowded.Insert(t.Namespace)
+		}
+	}
+
+	return s
+}
+
+// noteShared records that some data survives one change only through other pods.
+func (s *Survey) noteShared() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.isShared = true
+}
+
 // OfWrites is for an action that creates or updates objects, or ends pods.
 func OfWrites(writes Writes) actions.LossCheck {
-	return func(ctx context.Context, c *cluster.Cluster, query actions.LossQuery) []actions.Loss {
-		s := NewSurvey(c)
-		s.again = query.Again
-
+	return together(func(ctx context.Context, s *Survey, query actions.LossQuery) []actions.Loss {
 		losses := make([]actions.Loss, len(query.Targets))
 		actions.AtOnce(query.Targets, func(i int, t actions.Target) {
 			if t.Several() {
-				_ = writes(ctx, c, t, query.Input, s.Expect) // the next call returns the error
+				_ = writes(ctx, s.Cluster, t, query.Input, s.Expect) // the next call returns the error
 			}
 
 			var mu sync.Mutex
 			var all []checkedChange
 
-			err := writes(ctx, c, t, query.Input, func(place int, change Change) {
+			err := writes(ctx, s.Cluster, t, query.Input, func(place int, change Change) {
 				checked := s.checkAt(ctx, place, change)
 
 				mu.Lock()
@@ -44,26 +90,18 @@ func OfWrites(writes Writes) actions.LossCheck {
 			losses[i] = summarize(t, all, err)
 		})
 
-		return s.withWorkloads(ctx, losses)
-	}
+		return losses
+	})
 }
 
 // OfDeletions is for an action that deletes its targets. describe returns the change for an object that was just read.
 func OfDeletions(describe func(t actions.Target, live *unstructured.Unstructured, input string) Change) actions.LossCheck {
-	return func(ctx context.Context, c *cluster.Cluster, query actions.LossQuery) []actions.Loss {
-		s := NewSurvey(c)
-		s.again = query.Again
-
-		marked := map[string]int{} // by namespace
-		for _, t := range query.Targets {
-			marked[t.Namespace]++
-		}
-
+	return together(func(ctx context.Context, s *Survey, query actions.LossQuery) []actions.Loss {
 		changes := make([]Change, len(query.Targets))
 		losses := make([]actions.Loss, len(query.Targets))
 
 		actions.AtOnce(query.Targets, func(i int, t actions.Target) {
-			live, err := s.readMarked(ctx, t, marked[t.Namespace])
+			live, err := s.readMarked(ctx, t)
 			if err != nil {
 				losses[i] = summarize(t, nil, err)
 				return
@@ -79,24 +117,13 @@ func OfDeletions(describe func(t actions.Target, live *unstructured.Unstructured
 			}
 		})
 
-		return s.withWorkloads(ctx, losses)
-	}
+		return losses
+	})
 }
 
-func (s *Survey) withWorkloads(ctx context.Context, losses []actions.Loss) []actions.Loss {
-	whole := s.Workloads(ctx)
-	for i := range losses {
-		losses[i].OfAll = whole
-	}
-
-	return losses
-}
-
-// readMarked reads one of the marked objects of a namespace. Pods are deleted by the hundred, so many take one list.
-func (s *Survey) readMarked(ctx context.Context, t actions.Target, marked int) (*unstructured.Unstructured, error) {
-	const many = 16
-
-	if marked > many && groupResource(t) == "pods" {
+// readMarked reads one of the marked objects. Pods are deleted by the hundred, so many take one list.
+func (s *Survey) readMarked(ctx context.Context, t actions.Target) (*unstructured.Unstructured, error) {
+	if s.crowded.Has(t.Namespace) && groupResource(t) == "pods" {
 		pods, _ := s.podsIn(ctx, selection{namespace: t.Namespace}) // the pod's own read reports a failure
 
 		if i := slices.IndexFunc(pods, func(pod *corev1.Pod) bool { return string(pod.UID) == t.UID }); i >= 0 {
@@ -131,13 +158,17 @@ type checkedChange struct {
 	target actions.Target
 	ends   []*corev1.Pod
 	err    error
+	facts  actions.Facts
 
 	versions []actions.Versions // one at most
 }
 
 func (s *Survey) checkAt(ctx context.Context, place int, change Change) checkedChange {
 	result, err := s.Check(ctx, change)
-	return checkedChange{Result: result, place: place, target: change.Target, ends: change.Ends, err: err, versions: s.versionsOf(change, result)}
+	return checkedChange{
+		Result: result, place: place, target: change.Target, ends: change.Ends, err: err,
+		facts: result.Facts(change, err), versions: s.versionsOf(change, result),
+	}
 }
 
 func (s *Survey) versionsOf(c Change, result Result) []actions.Versions {
@@ -169,9 +200,7 @@ func summarize(t actions.Target, all []checkedChange, err error) actions.Loss {
 		}
 
 		loss.MustName = loss.MustName || change.DeletesEmptyClaims
-		if len(change.Lost) > 0 || change.err != nil {
-			loss.AtRisk = append(loss.AtRisk, change.target)
-		}
+		loss.Facts = append(loss.Facts, change.facts...)
 		if loss.Unread == nil {
 			loss.Unread = change.err
 		}

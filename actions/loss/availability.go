@@ -29,12 +29,15 @@ type toll struct {
 
 // noteEnding adds what one rule has found to the tolls.
 func (s *Survey) noteEnding(c Change, e ending) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if e.spared == 0 {
+		s.ending.Insert(uidsOf(e.pods).UnsortedList()...)
+	}
 	if e.fate == "" || s.again {
 		return
 	}
-
-	s.mu.Lock()
-	defer s.mu.Unlock()
 
 	if isOwnWorkload(c) {
 		t := s.tollOf(ownership.Ref{Group: c.Target.Group, Kind: c.Target.Kind, Namespace: c.Target.Namespace, Name: c.Target.Name})

@@ -36,7 +36,7 @@ func (s *Survey) describeCascade(ctx context.Context, c Change, surprise bool) R
 	case "nodes":
 		result = s.endPodsOn(ctx, c.Target, func(*corev1.Pod) bool { return true })
 		if pods := result.ending.pods; surprise && len(pods) > 0 {
-			result.add(warning("The node's pods will also be deleted: " + namePods(c.Target.Namespace, pods) + "."))
+			result.add(losing("The node's pods will also be deleted: " + namePods(c.Target.Namespace, pods) + "."))
 		}
 	}
 
@@ -48,7 +48,8 @@ func (s *Survey) describeCascade(ctx context.Context, c Change, surprise bool) R
 		result.add(s.describeDependents(ctx, c, surprise, result.ending.pods))
 	}
 	if kindOf(c.Target).isCustom() && len(c.Before.GetFinalizers()) > 0 {
-		result.add(lost("The object's controller may delete the resources it created, including external ones. This cannot be undone."))
+		line := "The object's controller may delete the resources it created, including external ones. This cannot be undone."
+		result.add(lost(line).asFactOf(c.Target, "finalizers"))
 	}
 
 	return result
@@ -68,7 +69,8 @@ func (s *Survey) describeStoredData(ctx context.Context, c Change, surprise bool
 		return Result{}
 	}
 
-	return lost(StoredData(ctx, s.Cluster, c.Target, c.Before)...)
+	lines, fate := StoredData(ctx, s.Cluster, c.Target, c.Before)
+	return lost(lines...).asFactOf(c.Target, "volume "+fate)
 }
 
 func (s *Survey) describeDependents(ctx context.Context, c Change, surprise bool, ending []*corev1.Pod) Result {
@@ -76,7 +78,7 @@ func (s *Survey) describeDependents(ctx context.Context, c Change, surprise bool
 
 	var found cascade
 	if c.Target.UID != "" { // an object that is only being created has no dependents
-		found = s.findDependents(ctx, rootsOf(c, surprise))
+		found = s.findDependents(ctx, s.rootsOf(c, surprise))
 	}
 
 	result := s.endDependentPods(ctx, found)
@@ -96,7 +98,7 @@ func (s *Survey) describeDependents(ctx context.Context, c Change, surprise bool
 	}
 
 	if own.isCustom() && found.claimsUndecided {
-		result.add(lost("Could not check for owned PVCs, which would also be deleted."))
+		result.add(lost("Could not check for owned PVCs, which would also be deleted.").asFactOf(c.Target, "unknown PVCs"))
 	}
 
 	worthNaming := filter(found.dependents, func(d *dependent) bool {
@@ -134,7 +136,7 @@ func (s *Survey) describeOwnedBy(ctx context.Context, owner string, of roots) Re
 }
 
 // rootsOf decides where to search for the dependents of a deleted object.
-func rootsOf(c Change, surprise bool) roots {
+func (s *Survey) rootsOf(c Change, surprise bool) roots {
 	own, in := kindOf(c.Target), selection{namespace: c.Target.Namespace}
 	of := roots{namespace: in.namespace, uids: sets.New(types.UID(c.Target.UID))}
 
@@ -156,7 +158,9 @@ func rootsOf(c Change, surprise bool) roots {
 		of.known = append(of.known, in.listings(podKind)...)
 	}
 
-	in.selector = selectorOf(c.Before)
+	if !s.crowded.Has(in.namespace) {
+		in.selector = selectorOf(c.Before)
+	}
 	of.known = append(of.known, in.listings(knownDependents[own]...)...)
 
 	return of

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strconv"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -67,6 +68,7 @@ type Result struct {
 	// DeletesEmptyClaims requires the name too, because a PVC may be bound at any moment.
 	DeletesEmptyClaims bool
 
+	facts  actions.Facts // see [Result.LossFacts]
 	ending ending
 	values int // how many lines of Lost are about overwritten secret values
 }
@@ -76,6 +78,11 @@ func lostValues(line string) Result  { return Result{Lost: []string{line}, value
 func warning(lines ...string) Result { return Result{Notes: impact.Warning.Each(lines...)} }
 func info(lines ...string) Result    { return Result{Notes: impact.Info.Each(lines...)} }
 func routine(lines ...string) Result { return Result{Notes: impact.Routine.Each(lines...)} }
+
+// losing is a warning of something that is gone afterwards.
+func losing(line string) Result {
+	return Result{Notes: impact.Notes{{Level: impact.Warning, Text: line, Destroys: true}}}
+}
 
 // Displaced returns the pods that have to leave a changed node.
 func (r Result) Displaced() []*corev1.Pod {
@@ -94,6 +101,7 @@ func (r *Result) add(other Result) {
 	r.Notes = append(r.Notes, filter(other.Notes, func(note impact.Note) bool {
 		return !slices.ContainsFunc(r.Notes, func(known impact.Note) bool { return known.Text == note.Text })
 	})...)
+	r.facts = append(r.facts, other.facts...)
 	r.ending.add(other.ending)
 	r.values += other.values
 }
@@ -155,18 +163,19 @@ func (s *Survey) Check(ctx context.Context, change Change) (Result, error) {
 
 	var errs []error
 
-	for _, r := range rules {
+	for i, r := range rules {
 		if !r.appliesTo(change) {
 			continue
 		}
 
 		found, err := r.check(own, ctx, change)
 		s.noteEnding(change, found.ending)
-		result.add(found)
+		result.add(found.asFactOf(change.Target, "rule "+strconv.Itoa(i)))
 		errs = append(errs, err)
 	}
 
-	result.add(own.describeEnding(ctx, change.Target.Namespace, result.ending))
+	result.add(own.describeEnding(ctx, change.Target.Namespace, result.ending).asFactOf(change.Target, "ending pods"))
+	result.facts = slices.Concat(own.facts, factsOfPods(change, result.ending), factsOfSecrets(change, result), result.facts)
 	result.Claims, result.DeletesEmptyClaims = own.deleted, len(own.unbound) > 0
 	if result.DeletesEmptyClaims {
 		result.add(info("PVC " + figure.Some(own.unbound, maxNamed) + " is not bound to a volume, so deleting it loses no data."))

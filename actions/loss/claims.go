@@ -151,6 +151,10 @@ func (s *Survey) fates(ctx context.Context, claims []*corev1.PersistentVolumeCla
 	} {
 		var names []string
 		for i, c := range claims {
+			if fate[i] == which {
+				claim := actions.ClaimTarget(c.Namespace, c.Name).Object()
+				s.facts = append(s.facts, actions.Fact{Of: claim, Part: "deleted", Version: fmt.Sprint(c.UID, which), Text: fmt.Sprintf(format, "1 PVC", c.Name)})
+			}
 			switch size, known := c.Status.Capacity[corev1.ResourceStorage]; {
 			case fate[i] != which:
 			case which == kept:

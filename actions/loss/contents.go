@@ -59,6 +59,7 @@ func (s *Survey) describeContents(ctx context.Context, t actions.Target) []strin
 				word = cmp.Or(k.of.Kind, word)
 			}
 			some = append(some, figure.Count(int(k.n))+" "+word)
+			s.facts = append(s.facts, factOfContents(t, k.of, int(k.n)))
 		}
 	}
 	lines := []string{"Contains no objects."}
@@ -82,16 +83,22 @@ func countObjects(ctx context.Context, client rest.Interface, t actions.Target) 
 	return int64(len(items)) + more, nil
 }
 
-// StoredData says what becomes of the data in a volume.
-func StoredData(ctx context.Context, c *cluster.Cluster, t actions.Target, o *unstructured.Unstructured) []string {
+// StoredData says what becomes of the data in a volume. fate is what that depends on: the volume, its PVC and its reclaim policy.
+func StoredData(ctx context.Context, c *cluster.Cluster, t actions.Target, o *unstructured.Unstructured) (lines []string, fate string) {
 	volume := o
 	if t.Resource == "persistentvolumeclaims" {
 		name, _, _ := unstructured.NestedString(o.Object, "spec", "volumeName")
 		var err error
 		if volume, err = actions.GetObject(ctx, c, volumeTarget(name), ""); err != nil {
-			return []string{"Data may be lost: could not read the volume's reclaim policy."}
+			return []string{"Data may be lost: could not read the volume's reclaim policy."}, "unknown"
 		}
 	}
+
+	fate = strings.Join([]string{volume.GetName(), claimOf(volume).UID, reclaimPolicy(volume)}, " ")
+	return describeReclaiming(t, volume), fate
+}
+
+func describeReclaiming(t actions.Target, volume *unstructured.Unstructured) []string {
 	text := func(path ...string) string { s, _, _ := unstructured.NestedString(volume.Object, path...); return s }
 	deletes := erases(volume)
 	switch {

@@ -19,6 +19,7 @@ import (
 	"fathom/actions"
 	"fathom/cluster"
 	"fathom/internal/figure"
+	"fathom/internal/impact"
 )
 
 // definition is what a CRD decides about the contents of its custom resources.
@@ -86,9 +87,11 @@ func (s *Survey) checkDefinition(ctx context.Context, c Change) (Result, error) 
 	}
 
 	result, errDropped := s.checkDroppedVersions(ctx, was, is)
+	result = result.asFactOf(c.Target, "versions")
 	pruned, errPruned := s.describePruning(ctx, was, is)
 	result.Lost = append(pruned.Lost, result.Lost...)
 	result.Notes = append(pruned.Notes, result.Notes...)
+	result.facts = append(pruned.facts, result.facts...)
 
 	return result, errors.Join(errPruned, errDropped)
 }
@@ -192,6 +195,8 @@ func fieldSchema(of *structuralschema.Structural, name string) (schema *structur
 
 var listIndex = regexp.MustCompile(`\[\d+\]`)
 
+func setByUsers(field string) bool { return !strings.HasPrefix(field, "status.") }
+
 // describePruning runs the API server's own pruning on the existing custom resources.
 func (s *Survey) describePruning(ctx context.Context, was, is *definition) (Result, error) {
 	fields, objects, versions := sets.New[string](), sets.New[string](), sets.New[string]()
@@ -205,7 +210,13 @@ func (s *Survey) describePruning(ctx context.Context, was, is *definition) (Resu
 
 		err := cluster.Each(ctx, actions.PagesOf(s.Cluster, was.kindAt(n.version), ""), func(o *unstructured.Unstructured) {
 			for _, path := range pruning.PruneWithOptions(o.Object, n.schema, true, structuralschema.UnknownFieldPathOptions{TrackUnknownFieldPaths: true}) {
-				fields.Insert(listIndex.ReplaceAllString(path, "[]"))
+				field := listIndex.ReplaceAllString(path, "[]")
+				if setByUsers(field) {
+					object := impact.Object{Kind: o.GetKind(), Namespace: o.GetNamespace(), Name: o.GetName()}
+					s.facts = append(s.facts, actions.Fact{Of: object, Part: "pruned " + field, Text: object.String() + " would lose " + field + "."})
+				}
+
+				fields.Insert(field)
 				versions.Insert(n.version)
 				objects.Insert(strings.TrimPrefix(NameOf(o), "/"))
 			}
@@ -227,7 +238,6 @@ func (s *Survey) describePruning(ctx context.Context, was, is *definition) (Resu
 	line := fmt.Sprintf("The new schema prunes %s from %s: %s. The values are permanently lost at each object's next %s.",
 		figure.Some(sets.List(fields), maxNamed), figure.Plural(len(objects), was.kind.Kind+" object"), figure.Some(sets.List(objects), maxNamed), write)
 
-	setByUsers := func(field string) bool { return !strings.HasPrefix(field, "status.") }
 	if !slices.ContainsFunc(sets.List(fields), setByUsers) {
 		return warning(line), errors.Join(errs...)
 	}

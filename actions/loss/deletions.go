@@ -33,10 +33,10 @@ func (s *Survey) checkWorkloadDeletion(_ context.Context, c Change) (Result, err
 	switch own := kindOf(c.Target); {
 	case c.Orphans:
 	case own == jobKind:
-		return warning("The Job's pods and logs will also be deleted." + running(numberAt(c.Before, 0, "status", "active"), "pod")), nil
+		return losing("The Job's pods and logs will also be deleted." + running(numberAt(c.Before, 0, "status", "active"), "pod")), nil
 	case own == cronJobKind:
 		active, _, _ := unstructured.NestedSlice(c.Before.Object, "status", "active")
-		return warning("The CronJob's Jobs, pods and logs will also be deleted." + running(len(active), "Job")), nil
+		return losing("The CronJob's Jobs, pods and logs will also be deleted." + running(len(active), "Job")), nil
 	case isOwnWorkload(c):
 		pods := numberAt(c.Before, numberAt(c.Before, 0, "status", "currentNumberScheduled"), "status", "replicas")
 		return Result{Notes: impact.Routine.Each(fmt.Sprintf("All its pods (%d) will be deleted with it.", pods)), ending: ending{fate: impact.Deleted}}, nil
@@ -46,7 +46,7 @@ func (s *Survey) checkWorkloadDeletion(_ context.Context, c Change) (Result, err
 }
 
 func (s *Survey) checkNodeDeletion(context.Context, Change) (Result, error) {
-	return warning("The node's pods will also be deleted. The machine keeps running, and its kubelet may register the node again."), nil
+	return losing("The node's pods will also be deleted. The machine keeps running, and its kubelet may register the node again."), nil
 }
 
 // checkEndpoints follows syncService in kubernetes pkg/controller/endpoint, which goes by the name and not by an owner.
@@ -57,7 +57,7 @@ func (s *Survey) checkEndpoints(ctx context.Context, c Change) (Result, error) {
 	case stringAt(c.Before, "spec", "type") == string(corev1.ServiceTypeExternalName), s.again:
 		return Result{}, nil
 	case selector == "":
-		return warning("The Service has no selector. Endpoints with its name will also be deleted, and undo cannot restore them."), nil
+		return losing("The Service has no selector. Endpoints with its name will also be deleted, and undo cannot restore them."), nil
 	}
 
 	pods, err := s.podsIn(ctx, selection{c.Target.Namespace, selector})

@@ -173,11 +173,17 @@ func nameDependents(sentence, namespace string, all []*dependent) Result {
 	irreplaceable := func(d *dependent) bool {
 		return slices.Contains(irreplaceableKinds, d.kind) || d.kind.isCustom() && d.hasFinalizers
 	}
+
+	result := losing(line)
 	if slices.ContainsFunc(all, irreplaceable) {
-		return lost(line)
+		result = lost(line)
 	}
 
-	return warning(line)
+	for _, d := range all {
+		result.facts = append(result.facts, d.fact(irreplaceable(d)))
+	}
+
+	return result
 }
 
 // groupByKind returns "Secret a, b; ConfigMap c", with the irreplaceable kinds first.

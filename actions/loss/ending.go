@@ -166,6 +166,7 @@ func (s *Survey) describeHeldClaims(ctx context.Context, from string, pods []*co
 
 		terminating := "PVC " + nameFrom(from, namespace, claim.Name) + " is Terminating"
 		if survives {
+			s.noteShared()
 			result.add(warning(terminating + ". Another pod still holds it, but no new pod can mount it."))
 			continue
 		}
@@ -232,7 +233,7 @@ func describeLocalData(e ending) Result {
 		return Result{}
 	}
 
-	return warning("Local data will be lost: " + strings.Join(parts, "; ") + ".")
+	return losing("Local data will be lost: " + strings.Join(parts, "; ") + ".")
 }
 
 // endPodsOn ends some of a node's pods. Static pods keep running, whatever happens to their mirror pods.

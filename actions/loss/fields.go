@@ -20,7 +20,7 @@ func (s *Survey) checkLoadBalancer(_ context.Context, c Change) (Result, error) 
 		return Result{}, nil
 	}
 
-	return warning("The load balancer will be deleted. A new one may get a different address."), nil
+	return losing("The load balancer will be deleted. A new one may get a different address."), nil
 }
 
 // checkSliceManager finds an EndpointSlice that is handed to a controller, which keeps only the slices that it needs.

@@ -77,7 +77,9 @@ func IsMirror(pod *corev1.Pod) bool {
 // ReadPodsOn reads the pods on a node.
 func ReadPodsOn(ctx context.Context, c *cluster.Cluster, node actions.Target) ([]corev1.Pod, error) {
 	return actions.Read(ctx, "the pods on "+node.String(), func(ctx context.Context) ([]corev1.Pod, error) {
-		list, err := typed.CoreV1(c.Kube().REST()).Pods("").List(ctx, PodsOn(node.Name))
+		list, err := actions.AsPreviewed(ctx, "pods on "+node.Name, func() (*corev1.PodList, error) {
+			return typed.CoreV1(c.Kube().REST()).Pods("").List(ctx, PodsOn(node.Name))
+		})
 		if err != nil {
 			return nil, err
 		}

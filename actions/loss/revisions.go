@@ -45,7 +45,7 @@ func (s *Survey) revisionsOf(ctx context.Context, c Change) ([]revision, error) 
 		return revisions, err
 	}
 
-	all, err := s.revisions.Get(in, func() ([]*appsv1.ControllerRevision, error) {
+	all, err := readSelected(s, &s.revisions, in, func(in selection) ([]*appsv1.ControllerRevision, error) {
 		client := typed.AppsV1(s.Cluster.Kube().REST()).ControllerRevisions(in.namespace)
 		return listSelected[*appsv1.ControllerRevision](ctx, "the ControllerRevisions", in.selector, client.List)
 	})
@@ -97,7 +97,7 @@ func (s *Survey) checkRevisionHistory(ctx context.Context, c Change) (Result, er
 
 	var result Result
 	if limit < was || was < 0 {
-		result = warning(fmt.Sprintf("Old revisions beyond revisionHistoryLimit (%d) will be deleted.", limit))
+		result = losing(fmt.Sprintf("Old revisions beyond revisionHistoryLimit (%d) will be deleted.", limit))
 		result.add(uncheckedUnlessAbsent("what these revisions own", err))
 	}
 

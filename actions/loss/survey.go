@@ -16,6 +16,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
@@ -35,6 +36,7 @@ type Survey struct {
 	*shared
 	deleted []actions.Target // the PVCs that the change being checked deletes
 	unbound []string         // those of them that have no volume
+	facts   actions.Facts    // the losses that it has itemised
 }
 
 // shared is what all checks of a survey have in common.
@@ -62,13 +64,19 @@ type shared struct {
 	expected []Change
 	doomed   sets.Set[types.UID]
 
-	tolls map[ownership.Ref]*toll // under mu, until the last check has ended
+	crowded sets.Set[string] // namespaces with so many targets that one list of all costs less than a list for each
+
+	// These are under mu, until the last check has ended.
+	tolls    map[ownership.Ref]*toll
+	ending   sets.Set[types.UID] // the pods that certainly end
+	isShared bool                // some data survives a change only through pods that another change may end
 }
 
 // NewSurvey returns a survey that has read nothing yet.
 func NewSurvey(c *cluster.Cluster) *Survey {
 	return &Survey{shared: &shared{
 		Cluster: c, slots: make(chan struct{}, parallelLists), doomed: sets.New[types.UID](), tolls: map[ownership.Ref]*toll{},
+		crowded: sets.New[string](), ending: sets.New[types.UID](),
 	}}
 }
 
@@ -98,15 +106,26 @@ func listSelected[T, L runtime.Object](ctx context.Context, what, selector strin
 	})
 }
 
+// readSelected lists some objects once. In a crowded namespace, it selects them from one list of all.
+func readSelected[T metav1.Object](s *Survey, lists *memo.Map[selection, []T], in selection, list func(selection) ([]T, error)) ([]T, error) {
+	selector, err := labels.Parse(in.selector)
+	if err != nil || in.selector == "" || !s.crowded.Has(in.namespace) {
+		return lists.Get(in, func() ([]T, error) { return list(in) })
+	}
+
+	all, err := readSelected(s, lists, selection{namespace: in.namespace}, list)
+	return filter(all, func(o T) bool { return selector.Matches(labels.Set(o.GetLabels())) }), err
+}
+
 // podsIn returns a slice that must not be modified.
 func (s *Survey) podsIn(ctx context.Context, in selection) ([]*corev1.Pod, error) {
-	return s.pods.Get(in, func() ([]*corev1.Pod, error) {
+	return readSelected(s, &s.pods, in, func(in selection) ([]*corev1.Pod, error) {
 		return listSelected[*corev1.Pod](ctx, "the pods", in.selector, typed.CoreV1(s.Cluster.Kube().REST()).Pods(in.namespace).List)
 	})
 }
 
 func (s *Survey) replicaSetsIn(ctx context.Context, in selection) ([]*appsv1.ReplicaSet, error) {
-	return s.replicaSets.Get(in, func() ([]*appsv1.ReplicaSet, error) {
+	return readSelected(s, &s.replicaSets, in, func(in selection) ([]*appsv1.ReplicaSet, error) {
 		client := typed.AppsV1(s.Cluster.Kube().REST()).ReplicaSets(in.namespace)
 		return listSelected[*appsv1.ReplicaSet](ctx, "the ReplicaSets", in.selector, client.List)
 	})

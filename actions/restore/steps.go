@@ -166,7 +166,7 @@ func (e *execution) overwrite(ctx context.Context, c *cluster.Cluster, r actions
 			return "", err
 		}
 		if it.live != nil && revert(now, it.live) != nil {
-			return "", &actions.ConflictError{Reason: it.target.String() + " has changed since the confirmation, and was not overwritten."}
+			return "", actions.Outdated(it.target.String() + " has changed since the confirmation, and was not overwritten.")
 		}
 
 		body := revert(now, it.body)

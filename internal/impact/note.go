@@ -52,6 +52,10 @@ type Note struct {
 	Of    []Object // empty if it is about the whole change, or its only object
 	// ID stays the same when a later forecast rewords the note. It may be empty.
 	ID string
+	// Variant keeps notes apart that read alike, but stand for different changes. It is not shown.
+	Variant string
+	// Destroys marks a warning of something that is gone afterwards, but is not worth typing a name.
+	Destroys bool
 	// IsTransient marks a check that has failed for another reason than permissions.
 	IsTransient bool
 	// RepeatsRows marks a note that adds nothing to the rows of the workloads, and is only needed as the verdict.
@@ -61,9 +65,13 @@ type Note struct {
 // Key identifies a note across forecasts.
 func (n Note) Key() string { return cmp.Or(n.ID, n.String()) }
 
-// rank puts a check that has failed before one that is forbidden, which the user expects.
+// IsLoss reports whether the note is about something that cannot be had again. Such a note is never left to the details.
+func (n Note) IsLoss() bool { return n.Level == Loss || n.Destroys }
+
+// rank puts losses before other warnings, and a check that has failed before one that is forbidden, which the user expects.
 func (n Note) rank() int {
-	if n.Level == Unchecked && n.IsTransient {
+	hasFailed := n.Level == Unchecked && n.IsTransient
+	if hasFailed || n.Destroys {
 		return 2*int(n.Level) + 1
 	}
 
@@ -72,6 +80,12 @@ func (n Note) rank() int {
 
 // String returns the note with a few of its objects.
 func (n Note) String() string { return n.naming(6) }
+
+// WithoutNames returns the note with only the number of its objects, if there are several.
+func (n Note) WithoutNames() string {
+	subject, _ := describeObjects(n.Of, 1)
+	return strings.TrimPrefix(subject+" "+n.Text, " ")
+}
 
 // InFull returns the note with all its objects.
 func (n Note) InFull() string { return n.naming(len(n.Of)) }
@@ -125,8 +139,8 @@ func (all Notes) Lines() (lines []string) {
 // merged joins the notes that differ only in their objects.
 func (all Notes) merged() (merged Notes) {
 	type wording struct {
-		level Level
-		text  string
+		level         Level
+		text, variant string
 	}
 	type mention struct {
 		wording
@@ -136,7 +150,7 @@ func (all Notes) merged() (merged Notes) {
 	index, mentioned := map[wording]int{}, map[mention]bool{}
 
 	for _, n := range all {
-		key, objects := wording{n.Level, n.Text}, n.Of
+		key, objects := wording{n.Level, n.Text, n.Variant}, n.Of
 
 		// Lines about a loss continue each other, so one that recurs has to stay where it is.
 		staysApart := n.Level == Loss && len(objects) == 0

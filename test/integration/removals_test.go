@@ -102,7 +102,7 @@ func (w *removalWorld) confirmAndRun(r removal, target actions.Target) (text str
 
 	confirmation, err := w.Confirm(action, r.input, target)
 	must(w.t, err)
-	confirmation.Previewed(target, preview)
+	confirmation.Previewed(preview)
 
 	if refusal, ok := errors.AsType[*actions.Refusal](refused); ok && refusal.Override != "" {
 		confirmation.Override(refusal.Override)

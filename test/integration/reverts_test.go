@@ -114,7 +114,8 @@ func (w *revertWorld) changeAndRevert() bool {
 
 	before := w.settle()
 	text, destroys, _ := w.confirmation(revert)
-	warnings := w.Losses(w.t.Context(), revert.action, "", revert.target).Notes.Lines()
+	checked := revert.action.Loses(w.t.Context(), w.Cluster(), actions.LossQuery{Targets: []actions.Target{revert.target}})[0]
+	warnings := append(checked.Lines, checked.Notes.Lines()...)
 	w.perform(revert)
 	after := w.settle()
 

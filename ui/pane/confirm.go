@@ -42,6 +42,10 @@ type Question struct {
 	Name    string // what to type to confirm a critical action
 	Value   string // the value for the action's Input, which the dialog stores here
 	Prepare func(input string) Prepared
+	// Examined returns how many targets Prepare has previewed so far. Abandon ends Prepare for good. Neither blocks.
+	// Either may be nil.
+	Examined func() int
+	Abandon  func()
 	// Refused finds out whether the action is impossible whatever is typed for its input, and why. It returns "" if it
 	// is possible. It is nil if Current does that, or if nothing is typed.
 	Refused func() string

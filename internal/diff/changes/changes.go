@@ -35,8 +35,17 @@ type Change struct {
 // and Secrets, it only returns names. For other fields, it also returns short values, unless package mask masks them.
 // err is the Err method of a context, or nil: once it returns an error, the result may be incomplete.
 func Between(before, after map[string]any, err func() error) Change {
+	return differ{}.compare(before, after, err)
+}
+
+// Planned is [Change.What] for a confirmation, which also has the values of labels, annotations and taints.
+func Planned(before, after map[string]any, err func() error) []string {
+	return differ{isPlan: true}.compare(before, after, err).What
+}
+
+func (d differ) compare(before, after map[string]any, err func() error) Change {
 	c := Change{Status: !reflect.DeepEqual(before["status"], after["status"])}
-	d := differ{kind: fmt.Sprint(after["kind"])}
+	d.kind = fmt.Sprint(after["kind"])
 	edits.Walk(before, after, d.visit)
 	if d.values { // which may be secret
 		seed := maphash.MakeSeed()
@@ -47,7 +56,7 @@ func Between(before, after map[string]any, err func() error) Change {
 			v, _ := mask.Object(runtime.DeepCopyJSON(m), o)
 			return v
 		}
-		d = differ{kind: d.kind}
+		d = differ{kind: d.kind, isPlan: d.isPlan}
 		edits.Walk(masked(before), masked(after), d.visit)
 	}
 	slices.SortStableFunc(d.found, func(a, b found) int { return cmp.Compare(a.rank, b.rank) })
@@ -78,6 +87,7 @@ func (all set) add(s string) bool {
 // differ collects the differences.
 type differ struct {
 	kind    string
+	isPlan  bool
 	several bool // there are several containers, so name the one that has changed
 	values  bool // describe values, such as names of elements, and not only names of fields
 	found   []found
@@ -98,7 +108,14 @@ func (d *differ) visit(at []string, a, b any) (x, y map[string]any, order []stri
 	if p.is("metadata", "deletionTimestamp") && a != nil { // a shorter grace period moves it, as the kubelet's last request does
 		return nil, nil, nil
 	}
+	if d.isPlan && d.kind == "Node" && p.is("spec", "taints") {
+		d.found = append(d.found, describeTaints(taintsIn(a), taintsIn(b))...)
+		return nil, nil, nil
+	}
 	s := p.subject(d.several)
+	if d.isPlan && (p.under("metadata", "labels") || p.under("metadata", "annotations")) {
+		s.named = false
+	}
 	if s.text == subjectCause && b == nil { // the next change has none
 		return nil, nil, nil
 	}

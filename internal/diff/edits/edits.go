@@ -66,6 +66,27 @@ func Between(before, after map[string]any) (out []Edit) {
 	return out
 }
 
+// Leaves is like [Between], but goes on into a map that only one version has. So the edit of a label is the same, whether
+// or not the object has others. The values are not copied.
+func Leaves(before, after map[string]any) (out []Edit) {
+	Walk(before, after, func(path []string, a, b any) (x, y map[string]any, _ []string) {
+		if x, y, ok := keyed(a, b); ok {
+			return x, y, nil
+		}
+
+		x, _ = a.(map[string]any)
+		y, _ = b.(map[string]any)
+		isAdded, isRemoved := a == nil && len(y) > 0, b == nil && len(x) > 0
+		if isAdded || isRemoved {
+			return x, y, nil
+		}
+
+		out = append(out, Edit{Path: path, Was: a, Is: b})
+		return nil, nil, nil
+	})
+	return out
+}
+
 // keyed returns two values as maps if they can be compared by key: two maps, or two lists of elements with the same
 // names in the same order.
 func keyed(a, b any) (x, y map[string]any, ok bool) {

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -89,7 +90,7 @@ func (r *Rig) RunAll(a actions.Action, input string, targets ...actions.Target) 
 	Must(r.T, err)
 	for _, t := range targets {
 		if p, ok := r.Said[t.UID]; ok {
-			c.Previewed(t, p)
+			c.Previewed(p)
 		}
 	}
 	r.Said = nil
@@ -99,10 +100,22 @@ func (r *Rig) RunAll(a actions.Action, input string, targets ...actions.Target) 
 // Previewed returns the lines of a preview, joined.
 func (r *Rig) Previewed(id, input string, t actions.Target) string {
 	r.T.Helper()
-	p, err := r.Preview(r.T.Context(), r.Action(id), t, input)
-	Must(r.T, err)
-	r.Said = map[string]actions.Preview{t.UID: p}
-	return strings.Join(Lines(p), "\n")
+	return r.Examined(id, input, t)
+}
+
+// Examined is [Rig.Previewed] for several targets.
+func (r *Rig) Examined(id, input string, targets ...actions.Target) string {
+	r.T.Helper()
+	r.Said = map[string]actions.Preview{}
+
+	var lines []string
+	for _, found := range r.Examine(r.T.Context(), r.Action(id), input, targets, new(atomic.Int64)) {
+		Must(r.T, found.Err)
+		r.Said[found.Target.UID] = found.Preview
+		lines = append(lines, Lines(found.Preview)...)
+	}
+
+	return strings.Join(lines, "\n")
 }
 
 // Journalled returns the report for the journal, which must be intact.

@@ -223,5 +223,8 @@ func (c *helmChange) recheck(ctx context.Context) error {
 
 	again.loss.Check(ctx, c.env.Cluster, again.changes...)
 	unnamed := slices.DeleteFunc(again.loss.Lines, func(line string) bool { return slices.Contains(c.loss.Lines, line) })
-	return actions.Unannounced(c.release(), unnamed, nil)
+	if len(unnamed) == 0 {
+		return nil
+	}
+	return &actions.ConflictError{Reason: "The effect has changed since the confirmation, so nothing was sent. " + strings.Join(unnamed, " ")}
 }

@@ -1,0 +1,180 @@
+package actions
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"fathom/internal/diff/edits"
+	"fathom/internal/figure"
+	"fathom/internal/impact"
+)
+
+// Fact is one thing that a confirmation stands for: an object that is affected, a value that is overwritten, or a loss.
+// The same code finds the facts before the confirmation and before the write. A fact that only the second time has
+// stops the write; one that has gone does not.
+type Fact struct {
+	// Of, Part and Version identify the fact.
+	Of      impact.Object
+	Part    string // what of the object it is about: a field, "emptyDir cache"
+	Version string // a UID, or the [VersionOf] a value; never shown or stored
+	// Count is for things that are only counted. A higher count is a new fact.
+	Count int
+	// Text tells the user what is new, in full sentences. It is untrusted, and never compared.
+	Text string
+}
+
+// Facts are in the order in which the user should hear of them.
+type Facts []Fact
+
+// VersionOf returns a digest of a value that can be encoded as JSON. Pass the true value, and never its mask.
+func VersionOf[T any](value T) string {
+	encoded, _ := json.Marshal(value) // map keys are sorted, and 3 equals 3.0
+	sum := sha256.Sum256(encoded)
+
+	return string(sum[:16])
+}
+
+// serverFields are the fields of the metadata that change with any write.
+var serverFields = []string{"resourceVersion", "generation", "managedFields", "uid", "creationTimestamp"}
+
+// Overwrites returns a fact for the present value of each field in which two versions of an object differ.
+func Overwrites(t Target, before, after *unstructured.Unstructured) (facts Facts) {
+	for _, edit := range edits.Leaves(before.Object, after.Object) {
+		if len(edit.Path) > 1 && edit.Path[0] == "metadata" && slices.Contains(serverFields, edit.Path[1]) {
+			continue
+		}
+
+		text := fmt.Sprintf("Another client modified %s of %s.", edit.Field(), t)
+		facts = append(facts, Fact{Of: t.Object(), Part: edit.Field(), Version: VersionOf(edit.Was), Text: text})
+	}
+
+	return facts
+}
+
+// Harms returns a fact for each workload whose pods change, for each outage, and for each violated PDB.
+func Harms(workloads []impact.Workload) (facts Facts) {
+	for _, w := range workloads {
+		if w.HasOutage() {
+			facts = append(facts, Fact{Of: w.Object, Part: "outage", Text: w.Object.String() + " would have no ready pod."})
+		}
+		if w.Budget.IsExceeded {
+			facts = append(facts, Fact{Of: w.Object, Part: "PDB", Text: "PDB " + w.Budget.Name + " would be violated."})
+		}
+		facts = append(facts, Fact{Of: w.Object, Part: "pods", Text: w.Object.String() + " would be affected too."})
+	}
+
+	return facts
+}
+
+type factKey struct {
+	of            impact.Object
+	part, version string
+}
+
+func (f Fact) key() factKey { return factKey{f.Of, f.Part, f.Version} }
+
+// shownFacts has the count of each fact of a confirmation. It is nil if nobody was asked.
+type shownFacts map[factKey]int
+
+func (shown shownFacts) add(facts Facts) {
+	for _, fact := range facts {
+		shown[fact.key()] = max(shown[fact.key()], fact.Count)
+	}
+}
+
+func (shown shownFacts) check(now Facts) error {
+	if shown == nil {
+		return nil
+	}
+
+	var news []string
+	said := map[string]bool{}
+
+	for _, fact := range now {
+		count, isShown := shown[fact.key()]
+		if isNew := !isShown || fact.Count > count; isNew && !said[fact.Text] {
+			said[fact.Text] = true
+			news = append(news, fact.Text)
+		}
+	}
+	if len(news) == 0 {
+		return nil
+	}
+
+	return Outdated(news...)
+}
+
+// Check returns an [Outdated] error if the confirmation lacks one of these facts. Do calls it with the facts of the
+// version that it is about to write. [Action.Loses] needs no such call: the runner repeats it before each write.
+func (r Request) Check(now Facts) error { return r.facts.check(now) }
+
+// WasAsked reports whether the request has a confirmation to compare facts with.
+func (r Request) WasAsked() bool { return r.facts != nil }
+
+// outdatedError is a conflict that another confirmation resolves.
+type outdatedError struct{ news string }
+
+func (e *outdatedError) Error() string {
+	return "The confirmation was out of date, so nothing was sent. " + e.news
+}
+
+func (e *outdatedError) Unwrap() error { return &ConflictError{Reason: e.Error()} }
+
+// Outdated returns the error of a request that was not sent, because its confirmation no longer holds. The user is then
+// asked again, after a new preview. news are sentences that say what has changed.
+func Outdated(news ...string) error {
+	const most = 3
+
+	text := strings.Join(news[:min(len(news), most)], " ")
+	if more := len(news) - most; more > 0 {
+		text += " And " + figure.Plural(more, "more difference") + "."
+	}
+
+	return &outdatedError{text}
+}
+
+// outdated returns why an outcome, or its last step, needs another confirmation, or nil.
+func (o Outcome) outdated() *outdatedError {
+	if len(o.Steps) > 0 {
+		o = o.Steps[len(o.Steps)-1]
+	}
+
+	why, _ := errors.AsType[*outdatedError](o.cause)
+	return why
+}
+
+// AskAgain returns the targets that are left if a run has stopped because its confirmation was out of date, and says
+// what has changed. Otherwise there are no targets.
+func AskAgain(outcomes []Outcome) (left []Target, why string) {
+	first := slices.IndexFunc(outcomes, func(o Outcome) bool { return o.outdated() != nil })
+	if first < 0 {
+		return nil, ""
+	}
+
+	for _, o := range outcomes[first:] {
+		left = append(left, o.Target)
+	}
+
+	cause := outcomes[first].outdated()
+	if done := countDone(outcomes[:first]) + countDone(outcomes[first].Steps); done > 0 {
+		return left, "The confirmation was out of date after " + figure.Plural(done, "change") + ", so the rest was not sent. " + cause.news
+	}
+
+	return left, cause.Error()
+}
+
+func countDone(outcomes []Outcome) (count int) {
+	for _, o := range outcomes {
+		if o.Status == Done {
+			count++
+		}
+	}
+
+	return count
+}

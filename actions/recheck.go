@@ -1,0 +1,68 @@
+package actions
+
+import (
+	"context"
+	"time"
+)
+
+// The second check has two parts. All targets are checked together before the first write, so that what has changed while
+// the confirmation was open stops the whole change, wherever its target stands. Then each is checked before its own write.
+
+// checkHolds is how long the check of a target may precede its write.
+const checkHolds = 2 * time.Second
+
+// checked says which targets of a run have passed the second check, and when.
+type checked struct {
+	upTo int // the first target that has not; 0 before the check of all
+	at   time.Time
+}
+
+// checkedTogether returns how many neighbours share a check. Each check lists their namespace, which for each of
+// thousands of pods would cost far more than the writes.
+func checkedTogether(targets int) int { return min(1+targets/100, mostAtOnce) }
+
+// recheck returns an [Outdated] error if the write to the target at i would do something that its confirmation did not show.
+func (r *Runner) recheck(ctx context.Context, c *Confirmation, i int) error {
+	isCovered := i < c.checked.upTo && time.Since(c.checked.at) < checkHolds
+	if c.action.Loses == nil || c.facts == nil || isCovered {
+		return nil
+	}
+
+	if c.checked.upTo == 0 {
+		err := r.compareFacts(ctx, c, LossQuery{Input: c.input, Targets: c.toSend(i, len(c.targets))})
+		if err != nil || len(c.targets) == 1 {
+			return err
+		}
+	}
+
+	upTo := min(i+checkedTogether(len(c.targets)), len(c.targets))
+	err := r.compareFacts(ctx, c, LossQuery{Input: c.input, Targets: c.toSend(i, upTo), Again: true})
+	c.checked = checked{upTo, time.Now()}
+
+	return err
+}
+
+func (r *Runner) compareFacts(ctx context.Context, c *Confirmation, query LossQuery) error {
+	var now Facts
+
+	losses := r.askLosses(ctx, c.action, query)
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	for i, loss := range losses {
+		now = append(now, loss.facts(query.Targets[i])...)
+	}
+
+	return c.facts.check(append(now, Harms(losses[0].OfAll.Workloads)...))
+}
+
+// toSend returns the targets in a range that are not skipped.
+func (c *Confirmation) toSend(from, to int) (targets []Target) {
+	for _, t := range c.targets[from:to] {
+		if c.skipped[t.id()] == "" {
+			targets = append(targets, t)
+		}
+	}
+
+	return targets
+}
