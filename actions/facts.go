@@ -27,6 +27,8 @@ type Fact struct {
 	Count int
 	// Text tells the user what is new, in full sentences. It is untrusted, and never compared.
 	Text string
+	// IsGeneral marks a fact whose text is only needed if no more particular one is new.
+	IsGeneral bool
 }
 
 // Facts are in the order in which the user should hear of them.
@@ -66,7 +68,7 @@ func Harms(workloads []impact.Workload) (facts Facts) {
 		if w.Budget.IsExceeded {
 			facts = append(facts, Fact{Of: w.Object, Part: "PDB", Text: "PDB " + w.Budget.Name + " would be violated."})
 		}
-		facts = append(facts, Fact{Of: w.Object, Part: "pods", Text: w.Object.String() + " would be affected too."})
+		facts = append(facts, Fact{Of: w.Object, Part: "pods", Text: w.Object.String() + " would be affected too.", IsGeneral: true})
 	}
 
 	return facts
@@ -93,18 +95,25 @@ func (shown shownFacts) check(now Facts) error {
 		return nil
 	}
 
+	fresh := slices.DeleteFunc(slices.Clone(now), func(fact Fact) bool {
+		count, isShown := shown[fact.key()]
+		return isShown && fact.Count <= count
+	})
+	if len(fresh) == 0 {
+		return nil
+	}
+
+	hasParticular := slices.ContainsFunc(fresh, func(fact Fact) bool { return !fact.IsGeneral })
+
 	var news []string
 	said := map[string]bool{}
 
-	for _, fact := range now {
-		count, isShown := shown[fact.key()]
-		if isNew := !isShown || fact.Count > count; isNew && !said[fact.Text] {
+	for _, fact := range fresh {
+		isRedundant := fact.IsGeneral && hasParticular
+		if !isRedundant && !said[fact.Text] {
 			said[fact.Text] = true
 			news = append(news, fact.Text)
 		}
-	}
-	if len(news) == 0 {
-		return nil
 	}
 
 	return Outdated(news...)
@@ -139,10 +148,12 @@ func Outdated(news ...string) error {
 	return &outdatedError{text}
 }
 
-// outdated returns why an outcome, or its last step, needs another confirmation, or nil.
+// outdated returns why an outcome, or one of its steps, needs another confirmation, or nil.
 func (o Outcome) outdated() *outdatedError {
-	if len(o.Steps) > 0 {
-		o = o.Steps[len(o.Steps)-1]
+	for _, step := range o.Steps {
+		if why := step.outdated(); why != nil {
+			return why
+		}
 	}
 
 	why, _ := errors.AsType[*outdatedError](o.cause)

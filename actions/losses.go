@@ -60,7 +60,7 @@ func (l Loss) facts(t Target) Facts {
 	facts := slices.Clone(l.Facts)
 
 	if len(l.Lines) > 0 {
-		facts = append(facts, Fact{Of: t.Object(), Part: "data", Text: strings.Join(Headed(t, l.Lines), " ")})
+		facts = append(facts, Fact{Of: t.Object(), Part: "data", Text: strings.Join(Headed(t, l.Lines), " "), IsGeneral: true})
 	}
 	if l.Unread != nil {
 		facts = append(facts, Fact{Of: t.Object(), Part: "unknown loss", Text: t.String() + ": " + DescribeUnread(l.Unread)})

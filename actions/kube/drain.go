@@ -146,12 +146,8 @@ func (d *draining) evict(ctx context.Context, c *cluster.Cluster, r actions.Requ
 			}
 			return "", err
 		}
-		why := refusedBy(err)
-		r.Tell(why, 0, 0)
-		for range asksEvery {
-			if r.Stopping() || !run.Sleep(ctx, d.pace, nil) {
-				return "", &actions.StoppedError{Reason: why}
-			}
+		if err := d.awaitRetry(ctx, c, r, pod, refusedBy(err)); err != nil {
+			return "", err
 		}
 	}
 	r.Tell("terminating", 0, 0)
@@ -162,6 +158,29 @@ func (d *draining) evict(ctx context.Context, c *cluster.Cluster, r actions.Requ
 		return loss.NameOf(pod) + " was evicted", nil
 	}
 	return d.successor(ctx, k, r, pod, began), nil
+}
+
+// awaitRetry waits until an eviction may be sent again. That may be an hour after the confirmation, so the pod is checked anew.
+func (d *draining) awaitRetry(ctx context.Context, c *cluster.Cluster, r actions.Request, pod *corev1.Pod, why string) error {
+	node := actions.Target{Kind: "Node", Version: "v1", Resource: "nodes", Name: d.f.node.Name}
+
+	for {
+		r.Tell(why, 0, 0)
+		for range asksEvery {
+			if r.Stopping() || !run.Sleep(ctx, d.pace, nil) {
+				return &actions.StoppedError{Reason: why}
+			}
+		}
+
+		result, err := d.recentSurvey(c).Check(ctx, loss.Change{Target: node, Ends: []*corev1.Pod{pod}, Evicts: true})
+		outdated := r.Check(result.LossFacts(node, err))
+
+		failed := slices.IndexFunc(result.Notes, func(note impact.Note) bool { return note.IsTransient })
+		if outdated == nil || failed < 0 {
+			return outdated
+		}
+		why = result.Notes[failed].Text
+	}
 }
 
 func sendEviction(ctx context.Context, k *cluster.REST, r actions.Request) error {

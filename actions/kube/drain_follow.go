@@ -36,6 +36,9 @@ type draining struct {
 	seen  map[string]*look
 	taken map[types.UID]bool // the pods that have replaced one
 	went  map[string]int     // how many pods each node got
+
+	survey     *loss.Survey
+	surveyedAt time.Time
 }
 
 // look is a list of pods that is read again when it is older than the pace, however many steps ask.
@@ -48,6 +51,19 @@ type look struct {
 
 func newDrain(f *drainPlan, pace time.Duration) *draining {
 	return &draining{f: f, pace: pace, seen: map[string]*look{}, taken: map[types.UID]bool{}, went: map[string]int{}}
+}
+
+// recentSurvey lets the pods that wait for their PDBs share the reads of a check.
+func (d *draining) recentSurvey(c *cluster.Cluster) *loss.Survey {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+
+	if time.Since(d.surveyedAt) >= 2*d.pace {
+		d.survey = loss.NewSurvey(c)
+		d.surveyedAt = time.Now()
+	}
+
+	return d.survey
 }
 
 func (d *draining) look(ctx context.Context, k *cluster.REST, namespace string, o metav1.ListOptions) ([]corev1.Pod, error) {

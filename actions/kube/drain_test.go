@@ -187,3 +187,63 @@ func testDrainLosesNothingUnasked(t *testing.T) {
 		t.Error("two nodes at once")
 	}
 }
+
+// blockedDrain runs a confirmed drain until a PDB refuses to evict cart-2.
+func blockedDrain(t *testing.T, r *testactions.Rig) (*actions.Confirmation, <-chan []actions.Outcome) {
+	action := drain(10 * time.Millisecond)
+	preview, err := r.Preview(t.Context(), action, testactions.NodeTarget(), "")
+	testactions.Must(t, err)
+
+	c, err := r.Confirm(action, "", testactions.NodeTarget())
+	testactions.Must(t, err)
+	c.Previewed(preview)
+
+	done := make(chan []actions.Outcome, 1)
+	go func() { done <- r.Run(context.Background(), c, nil) }()
+
+	testactions.Eventually(t, "the PDB to refuse", func(context.Context) bool {
+		s := c.Progress().Steps
+		return len(s) == 4 && s[1].Phase == actions.Ended && s[2].Doing != ""
+	})
+
+	return c, done
+}
+
+func TestConfirmationNamesTheRunningDrain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const warning = "fathom is still running Drain node (Node node-1)"
+
+		api := drainedAPI(t, nil)
+		r := newRig(t, testactions.Servers{API: api})
+		c, done := blockedDrain(t, r)
+
+		api.Set(testactions.NodePath, `{"kind":"Node","apiVersion":"v1","metadata":{"name":"node-1","uid":"u-node"},"spec":{"unschedulable":true}}`)
+		api.Set("/api/v1/namespaces/shop/pods/cart-2", `{"kind":"Pod","apiVersion":"v1","metadata":{"name":"cart-2","uid":"u-cart-2"}}`)
+		waiting := actions.Target{Kind: "Pod", Version: "v1", Resource: "pods", Namespace: "shop", Name: "cart-2", UID: "u-cart-2"}
+
+		testactions.WantContains(t, r.Previewed("nodes.uncordon", "", testactions.NodeTarget()), warning)
+		testactions.WantContains(t, r.Previewed("objects.delete", "", waiting), warning)
+		if said := r.Previewed("objects.delete", "", testactions.PodTarget()); strings.Contains(said, warning) {
+			t.Errorf("of a pod on another node: %s", said)
+		}
+
+		c.Stop()
+		<-done
+		if said := r.Previewed("nodes.uncordon", "", testactions.NodeTarget()); strings.Contains(said, warning) {
+			t.Errorf("after the drain: %s", said)
+		}
+	})
+}
+
+func TestWaitingEvictionIsCheckedAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		api := drainedAPI(t, nil)
+		_, done := blockedDrain(t, newRig(t, testactions.Servers{API: api}))
+
+		api.Set("/api/v1/namespaces/shop/secrets", `{"items":[{"metadata":{"name":"only-copy","namespace":"shop","uid":"s",
+			"ownerReferences":[{"apiVersion":"v1","kind":"Pod","name":"cart-2","uid":"u-cart-2"}]}}]}`)
+
+		_, why := actions.AskAgain(<-done)
+		testactions.WantContains(t, why, "after 2 changes", "Secret shop/only-copy would be deleted too")
+	})
+}

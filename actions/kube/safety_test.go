@@ -2,13 +2,16 @@ package kube
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
+	"errors"
 	"maps"
 	"os"
 	"path"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	jsonpatch "gopkg.in/evanphx/json-patch.v4"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -34,11 +37,15 @@ type safetyCase struct {
 	Do, Marked string
 	Edit       json.RawMessage
 	Says       string
+
+	Then map[string]json.RawMessage
+	News string
 }
 
 type safetyFile struct {
-	Worlds map[string]map[string]json.RawMessage
-	Cases  map[string]safetyCase
+	Worlds    map[string]map[string]json.RawMessage
+	Cases     map[string]safetyCase
+	Meanwhile map[string]safetyCase
 }
 
 func readSafetyFile(t *testing.T) (file safetyFile) {
@@ -93,18 +100,44 @@ func TestSafetyCheck(t *testing.T) {
 	}
 }
 
-func TestPVCDeletedWhileThePodsConfirmationIsOpen(t *testing.T) {
-	testclock.Run(t, "delete", func(t *testing.T) {
-		w, pod := newWorld(t, readSafetyFile(t).Worlds["db"]), targetOf("Pod/db-1")
-		if text := w.Previewed("objects.delete", "", pod); w.Said[pod.UID].Destroys {
-			t.Fatal(text)
-		}
+func TestSecondCheck(t *testing.T) {
+	file := readSafetyFile(t)
 
-		w.serve(map[string]json.RawMessage{"PersistentVolumeClaim/data-db-1": []byte(`{"metadata":{"deletionTimestamp":"2000-01-01T00:00:00Z"}}`)})
-		if o := w.Act("objects.delete", "", pod); o.Status != actions.Conflict || len(w.api.Mutations()) > 0 {
-			t.Errorf("%s: %s", o.Status, o.Message)
-		}
-	})
+	for name, c := range file.Meanwhile {
+		testclock.Run(t, name, func(t *testing.T) {
+			w := newWorld(t, file.Worlds[c.World], c.With)
+			id, input, _ := strings.Cut(c.Do, " ")
+
+			target := targetOf(c.Marked)
+			target.Detail = map[string]string{DetailTemplate: `{"spec":{"containers":[{"name":"app","image":"web:0"}]}}`}
+
+			preview, err := w.Preview(t.Context(), w.Action(id), target, input)
+			confirmation, _ := w.Confirm(w.Action(id), input, target)
+			confirmation.Previewed(preview)
+
+			if refused, ok := errors.AsType[*actions.Refusal](err); ok && refused.Override != "" {
+				confirmation.Override(refused.Override)
+			} else {
+				testactions.Must(t, err)
+			}
+
+			w.serve(c.Then)
+			for _, kind := range c.Forbidden {
+				w.api.Forbid(pathOf(targetOf(kind)))
+			}
+
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // evicted pods never leave this API server
+			defer cancel()
+
+			outcomes := w.Run(ctx, confirmation, nil)
+			_, why := actions.AskAgain(outcomes)
+			news := strings.TrimPrefix(why, "The confirmation was out of date, so nothing was sent. ")
+
+			if isSent := len(w.api.Mutations()) > 0; news != strings.TrimSpace(c.News) || isSent != (c.News == "") {
+				t.Errorf("sent %v: %s", isSent, outcomes[0].Message)
+			}
+		})
+	}
 }
 
 // All kinds are searched for the confirmation, and again before the first write, but not for each target.

@@ -126,3 +126,15 @@ func testTaintCompletion(t *testing.T) {
 		}
 	}
 }
+
+func TestPlanHasTheWholeTaint(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		api := testactions.NewAPI(t)
+		api.Seed()
+		api.Set(testactions.NodePath, `{"kind":"Node","apiVersion":"v1","metadata":{"name":"node-1","uid":"u-node"},
+			"spec":{"taints":[{"key":"team","value":"db","effect":"NoSchedule"}]}}`)
+
+		said := newRig(t, testactions.Servers{API: api}).Previewed("nodes.taint", "team=ml:NoSchedule", testactions.NodeTarget())
+		testactions.WantContains(t, said, "will change: taint team=ml:NoSchedule added, taint team=db:NoSchedule removed.")
+	})
+}

@@ -59,7 +59,7 @@ func (r Result) asFactOf(t actions.Target, part string) Result {
 	}
 
 	// A loss that requires the name counts for more than one that does not.
-	fact := actions.Fact{Of: t.Object(), Part: part, Count: min(len(r.Lost), 1), Text: strings.Join(actions.Headed(t, lines), " ")}
+	fact := actions.Fact{Of: t.Object(), Part: part, Count: min(len(r.Lost), 1), Text: strings.Join(actions.Headed(t, lines), " "), IsGeneral: true}
 	r.facts = append(slices.Clip(r.facts), fact)
 
 	return r

@@ -57,6 +57,20 @@ worlds:
 
 cases:
   # Which pods end, and what ends with them.
+  two workloads hold a Terminating PVC, and both are scaled down:
+    world: db
+    with:
+      PersistentVolumeClaim/data-db-1: {metadata: {deletionTimestamp: "2000-01-01T00:00:00Z"}}
+      StatefulSet/copy: {spec: {replicas: 1, selector: {matchLabels: {app: copy}}}, status: {replicas: 1, readyReplicas: 1}}
+      Pod/copy-0: {owners: StatefulSet/copy, spec: *mounts, status: *ready}
+    do: workloads.scale 0
+    marked: StatefulSet/copy StatefulSet/db
+    says: |
+      ! PVC data-db-1 is Terminating, and exists only as long as Pod copy-0, db-1. After that:
+      ! 1 PVC will be permanently deleted with all data: data-db-1.
+      . 1 pod will be deleted: copy-0.
+      = StatefulSet shop/copy: 1 → 0 ready, scaled down
+      = StatefulSet shop/db: 2 → 0 ready, scaled down
   one of two replicas:
     world: web
     do: objects.delete
@@ -605,3 +619,92 @@ cases:
       . 2 pods will be replaced in a rolling update: maxUnavailable 25%, maxSurge 25%.
       ? Could not check the pods for local data and Terminating PVCs (forbidden).
       = Deployment shop/web: 2 → … ready, rolling update
+
+# Here `then` is merged into the objects, and `forbidden` begins, while the confirmation is open. `news` is why fathom asks
+# again; without it, the change is sent.
+meanwhile:
+  the PVC of a pod is deleted:
+    world: db
+    do: objects.delete
+    marked: Pod/db-1
+    then: {PersistentVolumeClaim/data-db-1: {metadata: {deletionTimestamp: "2000-01-01T00:00:00Z"}}}
+    news: "1 PVC will be permanently deleted with all data: data-db-1."
+  a retained volume gets the policy Delete:
+    world: db
+    with: {PersistentVolume/pv: {spec: {persistentVolumeReclaimPolicy: Retain}}}
+    do: objects.delete
+    marked: PersistentVolumeClaim/data-db-1
+    then: {PersistentVolume/pv: {spec: {persistentVolumeReclaimPolicy: Delete}}}
+    news: "PersistentVolumeClaim shop/data-db-1: The data will also be deleted: volume pv has the reclaim policy Delete."
+  an owner that already loses a Secret gets another:
+    with: {Database/a: {}, Secret/first: {owners: Database/a}}
+    do: objects.delete
+    marked: Database/a
+    then: {Secret/second: {owners: Database/a}}
+    news: Secret shop/second would be deleted too.
+  an owner gets a custom resource:
+    with: {Database/a: {}}
+    do: objects.delete
+    marked: Database/a
+    then: {Backup/nightly: {owners: Database/a, metadata: {finalizers: [example.org/bucket]}}}
+    news: Backup shop/nightly would be deleted too.
+  a dependent is no longer lost:
+    with: {Database/a: {}, Secret/first: {owners: Database/a}}
+    do: objects.delete
+    marked: Database/a
+    then: {Secret/first: {owners: null}}
+  a password is rotated to one of the same length:
+    with: {Secret/db: {data: {password: T2xkOHZMbTJ4UHc5MQ==}}}
+    do: objects.delete
+    marked: Secret/db
+    then: {Secret/db: {data: {password: Um90OHZMbTJ4UHc5MQ==}}}
+    news: Secret shop/db has a new secret value, which undo cannot restore.
+  the dependents can no longer be listed:
+    with: {ConfigMap/a: {}}
+    do: objects.delete
+    marked: ConfigMap/a
+    forbidden: [Secret]
+    news: "ConfigMap shop/a: Could not search for dependents: Secret (forbidden)."
+  the other replica fails:
+    world: web
+    do: objects.delete
+    marked: Pod/web-a-1
+    then: {Deployment/web: {status: {readyReplicas: 1}}}
+    news: Deployment shop/web would have no ready pod.
+  a deploy adds a variable before a rollback:
+    world: web
+    do: workloads.rollback
+    marked: Deployment/web
+    then: {Deployment/web: {spec: {template: {spec: {containers: [{name: app, image: "web:1", env: [{name: MODE, value: new}]}]}}}}}
+    news: Another client modified spec.template.spec.containers[app].env of Deployment shop/web.
+  a restart finds another pod with the same emptyDir:
+    world: web
+    with: {Pod/web-a-1: &cached {spec: {volumes: [{name: cache, emptyDir: {}}]}}}
+    do: workloads.restart
+    marked: Deployment/web
+    then: {Pod/web-a-2: *cached}
+  a drain finds another pod with an emptyDir:
+    world: web
+    with: {Pod/web-a-1: *cached}
+    do: nodes.drain
+    marked: Node/n1
+    then: {Pod/web-a-2: *cached}
+    news: Pod shop/web-a-2 would lose its local data in cache.
+  a drain finds another pod without a controller:
+    world: web
+    with: {Pod/debug: {spec: {nodeName: n1}}}
+    do: nodes.drain
+    marked: Node/n1
+    then: {Pod/debug: {status: {phase: Succeeded}}, Pod/notebook: {spec: {nodeName: n1}}}
+    news: Pod shop/notebook would not be re-created.
+  a drain finds another replica:
+    world: web
+    do: nodes.drain
+    marked: Node/n1
+    then: {Pod/web-a-3: *web}
+  a drain loses fewer pods than its phrase says:
+    world: web
+    with: {Pod/debug: {spec: {nodeName: n1}}, Pod/notebook: {spec: {nodeName: n1}}}
+    do: nodes.drain
+    marked: Node/n1
+    then: {Pod/debug: {status: {phase: Succeeded}}}
