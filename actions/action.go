@@ -229,9 +229,6 @@ type Action struct {
 	Loses LossCheck
 	// AmountsTo returns another action whose rules apply too with this input, or nil. It may be nil.
 	AmountsTo func(input string) *Action
-	// Scales reads which workload an autoscaler scales, so that the rules for scaling it apply too. The result has
-	// no Resource. It may be nil.
-	Scales func(ctx context.Context, c *cluster.Cluster, autoscaler Target) (Target, error)
 	// ChangesNothing allows the action in a locked context, and on another cluster's etcd.
 	ChangesNothing bool
 	// CleansUp means that the action removes what fathom has started, which no rule forbids.

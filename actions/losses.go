@@ -39,6 +39,8 @@ type Loss struct {
 	Facts   Facts    // what the lines and notes stand for
 	// Claims are the volume claims that go, for the user's rules. One without a name stands for those that could not be read.
 	Claims []Target
+	// Effects are what the writes do, for the user's rules. Unlike Versions, they have no limit.
+	Effects []RuleEffect
 	// Versions are what the action writes. Beyond [MostVersions], they have only their target.
 	Versions []Versions
 }
@@ -111,6 +113,7 @@ func (r *Runner) addLosses(ctx context.Context, a Action, input string, all []*E
 	}
 
 	losses := r.askLosses(ctx, a, query)
+	var allowed []Loss
 
 	for i, loss := range losses {
 		lost := impact.Loss.Each(loss.Lines...)
@@ -127,10 +130,21 @@ func (r *Runner) addLosses(ctx context.Context, a Action, input string, all []*E
 		e.Versions = append(e.Versions, loss.Versions...)
 		e.OfAll = loss.OfAll
 
-		forbidden, mustName := r.restrictedClaims(loss.Claims)
+		forbidden, mustName := r.restrictedEffects(ctx, a, loss)
 		e.MustName = cmp.Or(e.MustName, mustName)
 		if forbidden != "" {
 			e.Err = &Refusal{Reason: forbidden}
+		} else {
+			allowed = append(allowed, loss)
+		}
+	}
+
+	if len(allowed) < 2 {
+		return
+	}
+	if tooMany, _ := r.restrictedEffects(ctx, a, allowed...); tooMany != "" {
+		for _, e := range all {
+			e.Err = &Refusal{Reason: tooMany}
 		}
 	}
 }

@@ -59,11 +59,12 @@ func Judge(err error) Verdict {
 		conflict *ConflictError
 		stopped  *StoppedError
 		running  *StillRunningError
+		denied   *deniedError
 		early    unsentError
 		certain  settledError
 	)
 	switch {
-	case errors.Is(err, cluster.ErrReadOnly):
+	case errors.Is(err, cluster.ErrReadOnly), errors.As(err, &denied):
 		return Verdict{Status: Denied, Message: err.Error()}
 	case errors.As(err, &refusal):
 		return Verdict{Status: Refused, Message: refusal.Reason}

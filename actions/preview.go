@@ -126,30 +126,27 @@ func (r *Runner) previewOne(ctx context.Context, a Action, t Target, input strin
 	return e
 }
 
-// applyRules applies the user's rules to what only reads can show.
+// applyRules applies the user's rules to the steps of an action.
 func (r *Runner) applyRules(ctx context.Context, a Action, input string, e *Examined) {
 	refused := e.Refusal()
-	if refused != nil && refused.Override == "" {
+	if a.Steps == nil || !r.hasRules() || refused != nil && refused.Override == "" {
 		return
 	}
 
-	forbidden, mustName := r.restrictedScaling(ctx, a, e.Target)
-	e.MustName = cmp.Or(e.MustName, mustName)
+	ctx, cancel := context.WithTimeout(ctx, a.planTimeout())
+	defer cancel()
 
-	if forbidden == "" && a.Steps != nil && r.hasRules() {
-		ctx, cancel := context.WithTimeout(ctx, a.planTimeout())
-		defer cancel()
-
-		try := DryRun(e.Target, input)
-		if refused != nil {
-			try.Override = refused.Override
-		}
-		if steps, err := a.Plan(ctx, r.cluster, try); err == nil { // otherwise the run will say why
-			forbidden, mustName = r.restrictedSteps(a, e.Target, steps)
-			e.MustName = cmp.Or(e.MustName, mustName)
-		}
+	try := DryRun(e.Target, input)
+	if refused != nil {
+		try.Override = refused.Override
+	}
+	steps, err := a.Plan(ctx, r.cluster, try)
+	if err != nil { // the run will say why
+		return
 	}
 
+	forbidden, mustName := r.restrictedSteps(a, e.Target, steps)
+	e.MustName = cmp.Or(e.MustName, mustName)
 	if forbidden != "" {
 		e.Err = &Refusal{Reason: forbidden}
 	}

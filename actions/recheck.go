@@ -15,6 +15,8 @@ const checkHolds = 2 * time.Second
 type checked struct {
 	upTo int // the first target that has not; 0 before the check of all
 	at   time.Time
+	// denied has the targets that the user's rules do not allow, although their facts hold.
+	denied map[targetID]error
 }
 
 // checkedTogether returns how many neighbours share a check. Each check lists their namespace, which for each of
@@ -22,9 +24,18 @@ type checked struct {
 func checkedTogether(targets int) int { return min(1+targets/100, mostAtOnce) }
 
 // recheck returns an [Outdated] error if the write to the target at i would do something that its confirmation did not show.
+// It also applies the user's rules, which may have been reloaded since.
 func (r *Runner) recheck(ctx context.Context, c *Confirmation, i int) error {
+	if err := r.recheckFacts(ctx, c, i); err != nil {
+		return err
+	}
+
+	return c.checked.denied[c.targets[i].id()]
+}
+
+func (r *Runner) recheckFacts(ctx context.Context, c *Confirmation, i int) error {
 	isCovered := i < c.checked.upTo && time.Since(c.checked.at) < checkHolds
-	if c.action.Loses == nil || c.facts == nil || isCovered {
+	if c.action.Loses == nil || c.facts == nil && !r.hasRules() || isCovered {
 		return nil
 	}
 
@@ -37,7 +48,7 @@ func (r *Runner) recheck(ctx context.Context, c *Confirmation, i int) error {
 
 	upTo := min(i+checkedTogether(len(c.targets)), len(c.targets))
 	err := r.compareFacts(ctx, c, LossQuery{Input: c.input, Targets: c.toSend(i, upTo), Again: true})
-	c.checked = checked{upTo, time.Now()}
+	c.checked.upTo, c.checked.at = upTo, time.Now()
 
 	return err
 }
@@ -49,8 +60,11 @@ func (r *Runner) compareFacts(ctx context.Context, c *Confirmation, query LossQu
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+
+	c.checked.denied = map[targetID]error{}
 	for i, loss := range losses {
 		now = append(now, loss.facts(query.Targets[i])...)
+		c.checked.denied[query.Targets[i].id()] = r.deniedByEffects(ctx, c, loss)
 	}
 
 	return c.facts.check(append(now, Harms(losses[0].OfAll.Workloads)...))

@@ -21,7 +21,7 @@ func TestRuleForAKindHoldsForItsDefinition(t *testing.T) {
 			t.Fatal(err)
 		}
 		r.Restrict(Restrictions{Rules: f.Contexts[0].Value.Rules})
-		if why := r.Forbidden(deleting, crd); (why != "") != holds || r.Forbidden(Action{ID: "objects.edit", Verb: "patch"}, crd) != "" {
+		if why := r.Forbidden(Action{ID: "objects.delete", Verb: "delete"}, crd); (why != "") != holds || r.Forbidden(Action{ID: "objects.edit", Verb: "patch"}, crd) != "" {
 			t.Errorf("%s: %q", rule, why)
 		}
 	}

@@ -50,7 +50,7 @@ func (c change) named(name string, served *cluster.Resources) (is, everywhere bo
 	if !slices.ContainsFunc(does, func(d string) bool { return strings.EqualFold(d, what) }) {
 		return false, false
 	}
-	outside := c.namespaces()[0] == "" && c.on.Kind != "Key" && !c.on.Several() && (c.ID != "nodes.drain" || what == "cordon")
+	outside := c.namespaces()[0] == "" && c.on.Kind != "Key" && !c.on.Several() && c.ID != "nodes.drain"
 	if kind == "" || kind == "*" {
 		return true, outside && what != "shell" && what != "delete" && slices.Contains([]string{"nodes", "members", "etcd", "leases", "certificates"}, to[0])
 	}
@@ -87,7 +87,7 @@ func (c change) named(name string, served *cluster.Resources) (is, everywhere bo
 // alsoDoes is what else an action, or a step with a verb, amounts to.
 var alsoDoes = map[string]string{
 	"evict": "delete", "leaserevoke": "delete", "memberremove": "delete", "jobs.ttl": "delete", "keys.put": "create",
-	"alarm-deactivate": "disarm", "moveleader": "move-leader", "drain": "cordon",
+	"alarm-deactivate": "disarm", "moveleader": "move-leader",
 }
 
 // does returns the first parts of the names of a change that do not depend on its target, and the last ones.
@@ -167,7 +167,7 @@ func (s Set) checkName(name string, typeName bool) string {
 			if resource == AnyObject || resource == "files" {
 				t = object
 			}
-			if is, _ := (change{a, t}).named(name, nil); !is || !slices.Contains(s.ruleNames(), does) {
+			if is, _ := (change{Action: a, on: t}).named(name, nil); !is || !slices.Contains(s.ruleNames(), does) {
 				continue
 			}
 			if a.ID == "objects.scale" && builtin && r.Name != "replicationcontrollers" { // the others that can be scaled have an action of their own

@@ -12,6 +12,7 @@ import (
 	"fathom/actions/journal"
 	"fathom/cluster"
 	"fathom/internal/config/settings"
+	"fathom/internal/impact"
 )
 
 // Restrictions are what the user's configuration says about changes to a cluster. They apply to everything that the
@@ -134,14 +135,14 @@ func (r *Runner) restrictedSteps(a Action, on Target, steps []Step) (forbidden, 
 	for _, s := range steps {
 		if s.Verb != "get" && s.Verb != "list" {
 			a.Verb = s.Verb
-			all = append(all, change{a, s.Target})
+			all = append(all, change{Action: a, on: s.Target, isPart: a.ID == RestoreID})
 		}
 	}
 	for _, rule := range r.rules(all) {
 		if !on.Several() { // the user has chosen one node, however many pods it has
 			rule.count = 1
 		}
-		if why := rule.forbids("for " + rule.first.String()); why != "" {
+		if why := rule.forbids("for " + rule.first.on.String()); why != "" {
 			return why, ""
 		}
 		if rule.TypeName && mustName == "" {
@@ -160,22 +161,24 @@ func (r *Runner) hasRules() bool {
 // change is what rules are about: an action on one target.
 type change struct {
 	Action
-	on Target
+	on         Target
+	isPart     bool // it may be one of several effects or steps for its object, which counts once
+	isIndirect bool // see [RuleEffect]
 }
 
 func changesTo(a Action, targets []Target) []change {
 	all := make([]change, len(targets))
 	for i, t := range targets {
-		all[i] = change{a, t}
+		all[i] = change{Action: a, on: t}
 	}
 	return all
 }
 
-// match is a rule with the number of changes that it is about.
+// match is a rule with the number of objects whose changes it is about.
 type match struct {
 	settings.Rule
 	count int
-	first Target
+	first change
 }
 
 // forbids says why a rule does not allow these changes, or returns "". where is "here", or what it does not allow them for.
@@ -195,16 +198,20 @@ func (r *Runner) rules(all []change) (out []match) {
 	defer r.mu.Unlock()
 	for _, rule := range r.restrictions.Rules {
 		m := match{Rule: rule}
-		restored := map[string]bool{} // a restore takes several steps for one object
+		isMatched, counted := false, map[impact.Object]bool{}
 		for _, c := range all {
-			if c.concerns(rule, r.served) && !restored[c.on.String()] {
-				restored[c.on.String()] = c.ID == RestoreID
-				if m.count++; m.count == 1 {
-					m.first = c.on
-				}
+			if !c.concerns(rule, r.served) || counted[c.on.Object()] {
+				continue
+			}
+			if !isMatched {
+				m.first, isMatched = c, true
+			}
+			if !c.isIndirect {
+				m.count++
+				counted[c.on.Object()] = c.isPart
 			}
 		}
-		if m.count > 0 {
+		if isMatched {
 			out = append(out, m)
 		}
 	}

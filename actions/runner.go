@@ -281,11 +281,7 @@ func (r *Runner) withJournal(ctx context.Context, a Action, req Request, notes m
 		o.Status, o.Message = Denied, ReadOnlyReason
 		return o
 	}
-	why := r.restricted(a, req)
-	if why == "" && !req.allowed {
-		why = cmp.Or(r.deniedByScaling(ctx, a, req), r.deniedByClaims(ctx, a, req))
-	}
-	if why != "" {
+	if why := r.restricted(a, req); why != "" {
 		o.Status, o.Message = Denied, why
 		return o
 	}

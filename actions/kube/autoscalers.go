@@ -1,7 +1,6 @@
 package kube
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -120,7 +119,7 @@ func ForTarget(a actions.Action, targets ...actions.Target) actions.Action {
 }
 
 func settingRange(a actions.Action) actions.Action {
-	a.Title, a.Risk, a.Scales = "Set replica range", actions.Reversible, scaleTargetOf
+	a.Title, a.Risk = "Set replica range", actions.Reversible
 	a.Input = &actions.Input{
 		Prompt: "Replicas (MIN-MAX)", Example: "2-10", Whole: true, Current: currentRange,
 		Check: func(_ actions.Target, input string) error { _, err := parseRange(input); return err },
@@ -131,19 +130,6 @@ func settingRange(a actions.Action) actions.Action {
 		Done:    func(r actions.Request) string { return "now has the range " + r.Input },
 		Already: "already has this range",
 	})
-}
-
-// scaleTargetOf has KEDA's defaults. An HPA always names the kind.
-func scaleTargetOf(ctx context.Context, c *cluster.Cluster, t actions.Target) (actions.Target, error) {
-	o, err := actions.GetObject(ctx, c, t, "")
-	if err != nil {
-		return actions.Target{}, err
-	}
-
-	ref := func(field string) string { return textOf(o, "spec", "scaleTargetRef", field) }
-	of := schema.FromAPIVersionAndKind(cmp.Or(ref("apiVersion"), "apps/v1"), cmp.Or(ref("kind"), "Deployment"))
-
-	return actions.Target{Kind: of.Kind, Group: of.Group, Version: of.Version, Namespace: t.Namespace, Name: ref("name")}, nil
 }
 
 // currentRange returns the ScaledObject's range for an HPA of KEDA. Only that can have a minimum of 0.

@@ -160,6 +160,7 @@ type checkedChange struct {
 	err    error
 	facts  actions.Facts
 
+	effects  []actions.RuleEffect
 	versions []actions.Versions // one at most
 }
 
@@ -168,6 +169,7 @@ func (s *Survey) checkAt(ctx context.Context, place int, change Change) checkedC
 	return checkedChange{
 		Result: result, place: place, target: change.Target, ends: change.Ends, err: err,
 		facts: result.Facts(change, err), versions: s.versionsOf(change, result),
+		effects: actions.Versions{Target: change.Target, Before: change.Before, After: change.After}.RuleEffects(),
 	}
 }
 
@@ -195,6 +197,7 @@ func summarize(t actions.Target, all []checkedChange, err error) actions.Loss {
 		loss.Claims = append(loss.Claims, change.Claims...)
 		loss.Checked = append(loss.Checked, change.target)
 		loss.Versions = append(loss.Versions, change.versions...)
+		loss.Effects = append(loss.Effects, change.effects...)
 		for _, pod := range change.ends {
 			loss.Checked = append(loss.Checked, podKind.target(pod.Namespace, pod.Name))
 		}
