@@ -215,16 +215,8 @@ func (r *Runner) Undo(p Past) (*Undo, error) {
 	case !p.Undoable:
 		return nil, Refuse("%s cannot be undone: it has no undo record", p.Action)
 	}
-	here := r.cluster.Recognition()
-	switch same := p.Cluster == cmp.Or(here.Names.Context, here.Names.Cluster); {
-	case p.UID != "" && here.Kube.UID == "":
-		return nil, Refuse("cannot undo now: the API server is not responding")
-	case !same && (p.UID == "" || p.UID != here.Kube.UID):
-		return nil, Refuse("this change was made in %s: switch to that context first", p.Cluster)
-	case p.UID != "" && p.UID != here.Kube.UID:
-		return nil, Refuse("cannot undo: this change was made in an earlier cluster with the same name")
-	case p.of.UID == "" && here.Kube.UID != "":
-		return nil, Refuse("cannot undo: the journal does not record which cluster was changed")
+	if err := r.checkClusterOf(p); err != nil {
+		return nil, err
 	}
 	u, err := r.Changed(p)
 	if err == nil {
@@ -234,6 +226,27 @@ func (r *Runner) Undo(p Past) (*Undo, error) {
 		u.Target.of = p.of // it may take a while until the question is answered
 	}
 	return u, err
+}
+
+// checkClusterOf refuses a change that was made in another cluster.
+func (r *Runner) checkClusterOf(p Past) error {
+	if p.Object.Resource == "keys" && p.Object.APIVersion == "" { // see [KeyChange]; the API server may be down
+		return nil
+	}
+
+	here := r.cluster.Recognition()
+	switch same := p.Cluster == cmp.Or(here.Names.Context, here.Names.Cluster); {
+	case p.UID != "" && here.Kube.UID == "":
+		return Refuse("cannot undo now: the API server is not responding")
+	case !same && (p.UID == "" || p.UID != here.Kube.UID):
+		return Refuse("this change was made in %s: switch to that context first", p.Cluster)
+	case p.UID != "" && p.UID != here.Kube.UID:
+		return Refuse("cannot undo: this change was made in an earlier cluster with the same name")
+	case p.of.UID == "" && here.Kube.UID != "":
+		return Refuse("cannot undo: the journal does not record which cluster was changed")
+	}
+
+	return nil
 }
 
 // Again returns the last change after p that set some of the same fields to other values, or nil if there is none. u is
@@ -278,7 +291,13 @@ func (r *Runner) Changed(p Past) (*Undo, error) {
 	if err != nil {
 		return nil, err
 	}
-	return decodeUndo(kept)
+
+	u, err := decodeUndo(kept)
+	if err == nil {
+		u.Digests = r.journal.KeptDigests(p.did.id)
+	}
+
+	return u, err
 }
 
 // Undo is what is kept of a change so that it can be taken back. It contains no secrets.
@@ -298,11 +317,61 @@ type Undo struct {
 	Unended string `json:"-"` // the title of the action, if it is not recorded that it has ended
 	// Lost are the fields whose values are not kept because they are secret.
 	Lost []string `json:"lost,omitempty"`
+
+	// Equal masks do not show that a value is unchanged. These can: the resourceVersion and the generation that the change
+	// gave the object, each empty unless the change is known to have raised it, and the digests of the values.
+	ResourceVersion string  `json:"resourceVersion,omitempty"`
+	Generation      int64   `json:"generation,omitempty"`
+	Digests         Digests `json:"-"`
+
+	// Key is set for a change of an etcd key, which has no edits.
+	Key *KeyChange `json:"key,omitempty"`
 }
+
+// Digests are kept only in memory.
+type Digests = journal.Digests
+
+// KeyChange is the creation, change or deletion of an etcd key.
+type KeyChange struct {
+	Name  []byte    `json:"name"`          // it need not be UTF-8
+	Was   *KeyValue `json:"was,omitempty"` // nil if the key was created
+	Is    *KeyValue `json:"is,omitempty"`  // nil if the key was deleted
+	Lease int64     `json:"lease,omitempty"`
+	// Revision is that of the change; 0 if etcd's answer was lost.
+	Revision int64 `json:"revision,omitempty"`
+	// EtcdID is the cluster ID in hex. Clusters that were set up alike share it, so KubeUID has the UID of kube-system in
+	// that etcd, if there is one.
+	EtcdID  string `json:"etcdID"`
+	KubeUID string `json:"kubeUID,omitempty"`
+}
+
+// KeyValue is a value of an etcd key without its secrets.
+type KeyValue struct {
+	Text   string `json:"text,omitempty"`
+	Binary []byte `json:"binary,omitempty"` // in place of Text
+	Masked bool   `json:"masked,omitempty"` // Text has masks in place of a part of the value, or of all of it
+}
+
+// Bytes returns the value, or nil for a nil receiver.
+func (v *KeyValue) Bytes() []byte {
+	if v == nil {
+		return nil
+	}
+
+	return append([]byte(v.Text), v.Binary...)
+}
+
+// objectFormat is the format of the records of objects, which older versions of fathom can read too.
+const objectFormat = 1
 
 // keep stores how to take back what a request is about to do.
 func (r *Runner) keep(req Request, a Action, u *Undo) error {
-	u.Format, u.Action = journal.UndoFormat, a.ID
+	u.Format, u.Action = objectFormat, a.ID
+	if u.Key != nil {
+		u.Format = journal.UndoFormat
+	}
+
+	r.journal.KeepDigests(req.AuditID, u.Digests)
 	data, err := json.Marshal(u)
 	if err != nil {
 		return err

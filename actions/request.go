@@ -48,6 +48,9 @@ func DryRun(t Target, input string) Request {
 	return Request{Target: t, Input: input, AuditID: string(uuid.NewUUID()), At: time.Now(), dryRun: true}
 }
 
+// IsDryRun reports whether the request is from [DryRun].
+func (r Request) IsDryRun() bool { return r.dryRun }
+
 // Patch sends one patch for the object that the target names.
 func Patch(ctx context.Context, client rest.Interface, kind types.PatchType, req Request, subresources []string, body any) error {
 	raw, err := json.Marshal(body)

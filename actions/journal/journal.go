@@ -15,6 +15,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"sync"
 	"time"
 
 	"fathom/internal/private"
@@ -31,6 +32,9 @@ const LockWait = 2 * time.Second
 type Journal struct {
 	path string
 	none error // why there is no folder for the journal
+
+	mu      sync.Mutex
+	digests map[string]Digests // by audit ID
 }
 
 // New returns a journal that is stored in a file. It does not access the file before the first record or

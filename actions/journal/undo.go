@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -62,4 +63,29 @@ func (j *Journal) Kept(auditID string) ([]byte, error) {
 		return nil, j.none
 	}
 	return private.ReadFormat(j.keptAt(auditID), maxKept, UndoFormat)
+}
+
+// Digests identify the secret values that a change has written, by field. They stay in memory: on disk, a hash would let
+// a reader try passwords, and so would one whose key lies beside it.
+type Digests map[string][sha256.Size]byte
+
+// KeepDigests remembers the digests of a change until fathom exits. They must not be modified afterwards.
+func (j *Journal) KeepDigests(auditID string, digests Digests) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+
+	if j.digests == nil {
+		j.digests = map[string]Digests{}
+	}
+	if delete(j.digests, auditID); len(digests) > 0 {
+		j.digests[auditID] = digests
+	}
+}
+
+// KeptDigests returns nil for a change that another process has made.
+func (j *Journal) KeptDigests(auditID string) Digests {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+
+	return j.digests[auditID]
 }

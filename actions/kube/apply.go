@@ -359,6 +359,7 @@ func applyOne(ctx context.Context, c *cluster.Cluster, r actions.Request, o *uns
 			return "", err
 		}
 		var before *unstructured.Unstructured
+		var undo *actions.Undo
 		if now.Before != nil {
 			before = &unstructured.Unstructured{Object: now.Before}
 			all := now.edits()
@@ -368,7 +369,8 @@ func applyOne(ctx context.Context, c *cluster.Cluster, r actions.Request, o *uns
 			if err := recheck(ctx, c, r, now.Effect); err != nil {
 				return "", err
 			}
-			if err := r.Keep(undoOf(r.Target, "", before, &unstructured.Unstructured{Object: now.Stored}, all)); err != nil {
+			undo = undoOf(r.Target, "", before, &unstructured.Unstructured{Object: now.Stored}, all)
+			if err := r.Keep(undo); err != nil {
 				return "", err
 			}
 		} else if err := r.CanKeep(); err != nil {
@@ -382,6 +384,7 @@ func applyOne(ctx context.Context, c *cluster.Cluster, r actions.Request, o *uns
 		if err != nil {
 			return "", err
 		}
+		KeepVersion(r, undo, after)
 		if before == nil && onlyOurs(after) {
 			KeepCreated(r, after)
 		}

@@ -116,6 +116,9 @@ func testUndoOfCreation(t *testing.T) {
 	about, err := r.Preview(t.Context(), a, target, input)
 	testactions.Must(t, err)
 	testactions.WantContains(t, strings.Join(testactions.Lines(about), "\n"), "will be deleted", "Later changes by kubectl-edit")
+	if !about.Destroys {
+		t.Error("y is enough")
+	}
 	for _, does := range []string{"undo", "delete"} {
 		r.Restrict(actions.Restrictions{Rules: []settings.Rule{{For: []settings.Text{{Value: does}}, Deny: true, Because: settings.Text{Value: "no"}}}})
 		if r.Forbidden(a, target) == "" {

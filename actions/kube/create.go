@@ -36,15 +36,13 @@ func creation(id, title, resource string) actions.Action {
 			if c.ReadOnly() {
 				return impact.Notes{impact.Will(t.Object(), "would be created.")}, nil
 			}
-			if _, err := post(ctx, c, actions.DryRun(t, input)); err != nil {
+			stored, err := post(ctx, c, actions.DryRun(t, input))
+			if err != nil {
 				return nil, actions.Rejected(err)
 			}
 			notes := impact.Notes{impact.Will(t.Object(), "will be created.")}
-			if t.UID != "" {
-				notes = append(notes, impact.Routine.Says("The object will get a new UID, and its status will not be restored."))
-				if o, err := manifest(input); err == nil {
-					notes = append(notes, returning(o)...)
-				}
+			if o, err := manifest(input); err == nil && t.UID != "" {
+				notes = append(notes, returning(o, stored)...)
 			}
 			return notes, nil
 		},

@@ -23,16 +23,25 @@ import (
 // undoOf returns how to take back edits that turn before into after.
 func undoOf(t actions.Target, subresource string, before, after *unstructured.Unstructured, all []edits.Edit) *actions.Undo {
 	t.Detail = nil // a row can know secrets, such as those of a pod template
-	u := &actions.Undo{Target: t, Subresource: subresource}
+	u := &actions.Undo{Target: t, Subresource: subresource, Digests: actions.Digests{}}
 	a, b := masked(before.Object), masked(after.Object)
 	for _, e := range all {
 		was, is := edits.At(a, e.Path), edits.At(b, e.Path)
 		if !reflect.DeepEqual(was, e.Was) || !reflect.DeepEqual(is, e.Is) {
+			u.Digests[digestKey(e)] = digestOf(e.Is)
 			e.Was, e.Is, e.Lost = was, is, true
 			u.Lost = append(u.Lost, e.Field())
 		}
 		u.Edits = append(u.Edits, e)
 	}
+
+	if len(u.Lost) > 0 && after.GetResourceVersion() != before.GetResourceVersion() {
+		u.ResourceVersion = after.GetResourceVersion()
+	}
+	if len(u.Lost) > 0 && after.GetGeneration() > before.GetGeneration() {
+		u.Generation = after.GetGeneration()
+	}
+
 	return u
 }
 
@@ -42,16 +51,7 @@ const lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
 // undoOfDelete returns how to create an object again.
 func undoOfDelete(t actions.Target, o *unstructured.Unstructured) *actions.Undo {
 	oneShot := isOneShot(t, o)
-	o = o.DeepCopy()
-	volume := volumeOf(o.Object)
-	claim, reserved, _ := unstructured.NestedFieldCopy(o.Object, "spec", "claimRef")
-	manifests.Strip(o)
-	if reserved { // otherwise the volume, with its data, would go to any claim
-		_ = unstructured.SetNestedField(o.Object, claim, "spec", "claimRef") // spec is a map
-	}
-	if volume != "" {
-		_ = unstructured.SetNestedField(o.Object, volume, "spec", "volumeName") // spec is a map
-	}
+	o = manifests.Recreatable(o)
 	u := &actions.Undo{Target: t, Deleted: masked(o.Object), OneShot: oneShot}
 	for _, e := range edits.Between(o.Object, u.Deleted) {
 		if slices.Contains(e.Path, lastApplied) { // only a copy, which kubectl makes anew
@@ -74,8 +74,17 @@ func KeepCreated(r actions.Request, o *unstructured.Unstructured) {
 }
 
 // KeepChanged keeps how to take back the change of an object. After an error, the change must not be sent.
-func KeepChanged(r actions.Request, before, after *unstructured.Unstructured) error {
-	return r.Keep(undoOf(r.Target, "", before, after, edits.Between(before.Object, after.Object)))
+func KeepChanged(r actions.Request, before, after *unstructured.Unstructured) (*actions.Undo, error) {
+	u := undoOf(r.Target, "", before, after, edits.Between(before.Object, after.Object))
+	return u, r.Keep(u)
+}
+
+// KeepVersion adds the resourceVersion that a change has got to its record, if that has masked values. u may be nil.
+func KeepVersion(r actions.Request, u *actions.Undo, stored *unstructured.Unstructured) {
+	if u != nil && len(u.Lost) > 0 {
+		u.ResourceVersion = stored.GetResourceVersion()
+		r.KeepAfter(u)
+	}
 }
 
 func isOneShot(t actions.Target, o *unstructured.Unstructured) bool {
@@ -84,7 +93,7 @@ func isOneShot(t actions.Target, o *unstructured.Unstructured) bool {
 
 // recreation returns the action that creates a deleted object again. It says if that repeats work.
 func recreation(u *actions.Undo) actions.Action {
-	a := creation("undo.create", "Undo", actions.AnyObject)
+	a := relinkingCreation()
 
 	// Records of older releases do not say whether a pod or Job had finished.
 	deleted := &unstructured.Unstructured{Object: u.Deleted}
@@ -108,8 +117,13 @@ func recreation(u *actions.Undo) actions.Action {
 	return a
 }
 
-// returning says what is different once an object has been created again.
-func returning(o *unstructured.Unstructured) (notes impact.Notes) {
+// returning says what is different once an object has been created again. stored is the result of the dry run.
+func returning(o, stored *unstructured.Unstructured) impact.Notes {
+	notes := impact.Notes{impact.Routine.Says("The object will get a new UID, and its status will not be restored.")}
+	if status := o.Object["status"]; status != nil && reflect.DeepEqual(status, stored.Object["status"]) {
+		notes = impact.Notes{impact.Routine.Says("The object will get a new UID.")}
+	}
+
 	switch o.GetKind() {
 	case "Namespace":
 		notes = append(notes, impact.Warning.Says("The namespace will be re-created empty: its contents will not be restored."))
@@ -128,24 +142,52 @@ func returning(o *unstructured.Unstructured) (notes impact.Notes) {
 func uncreate(u *actions.Undo) actions.Action {
 	_, does, _ := strings.Cut(u.Action, ".")
 	a := deletion(actions.Action{ID: "undo." + does, Title: "Undo", Resources: []string{actions.AnyObject}, RiskOf: deletionRisk}, "")
-	preview := a.Preview
-	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (impact.Notes, error) {
+	preview, remove := a.Preview, a.Do
+
+	a.Try = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (actions.Preview, error) {
 		notes, err := preview(ctx, c, t, input)
 		if err != nil {
-			return nil, err
+			return actions.Preview{}, err
 		}
+
 		o, err := actions.GetObject(ctx, c, t, "")
 		if err != nil {
-			return nil, err
+			return actions.Preview{}, err
 		}
-		for _, f := range o.GetManagedFields() {
-			if f.Manager != fieldManager && f.Subresource != "status" && !strings.HasPrefix(f.Manager, "kube-") && f.Time != nil {
-				notes = append(notes, impact.Warning.Says(fmt.Sprintf("Later changes by %s (at %s) will be lost.", f.Manager, f.Time.Format("2006-01-02 15:04:05 MST"))))
-			}
-		}
-		return notes, nil
+
+		later := laterChanges(o)
+		return actions.Preview{Notes: append(later, notes...), Destroys: later != nil, Facts: contentOf(t, o)}, nil
 	}
+	a.Do = func(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+		o, err := actions.GetObject(ctx, c, r.Target, "")
+		if err != nil {
+			return "", err
+		}
+		if err := r.Check(contentOf(r.Target, o)); err != nil {
+			return "", err
+		}
+
+		return remove(ctx, c, r)
+	}
+
 	return a
+}
+
+// laterChanges names the clients other than fathom and Kubernetes itself that have written to an object.
+func laterChanges(o *unstructured.Unstructured) (notes impact.Notes) {
+	for _, f := range o.GetManagedFields() {
+		if f.Manager != fieldManager && f.Subresource != "status" && !strings.HasPrefix(f.Manager, "kube-") && f.Time != nil {
+			notes = append(notes, impact.Loss.Says(fmt.Sprintf("Later changes by %s (at %s) will be lost.", f.Manager, f.Time.Format("2006-01-02 15:04:05 MST"))))
+		}
+	}
+
+	return notes
+}
+
+// contentOf returns the fact for what clients have asked for with an object.
+func contentOf(t actions.Target, o *unstructured.Unstructured) actions.Facts {
+	version := actions.VersionOf(manifests.Essence(o))
+	return actions.Facts{{Of: t.Object(), Part: "content", Version: version, Text: "Another client modified " + t.String() + "."}}
 }
 
 // takeBack returns the action that makes the reverse of edits. secret are those whose present value is known only masked.
@@ -156,11 +198,20 @@ func takeBack(u actions.Undo, plain, secret []edits.Edit, stays []string) action
 	if len(stays) > 0 { // the rest can still be undone
 		undoes.AuditID = ""
 	}
-	return With(actions.Action{ID: "undo." + does, Title: "Undo", Resources: []string{actions.AnyObject}, Risk: actions.Reversible, Subresource: u.Subresource, Undoes: undoes}, Change{
+	a := With(actions.Action{ID: "undo." + does, Title: "Undo", Resources: []string{actions.AnyObject}, Risk: actions.Reversible, Subresource: u.Subresource, Undoes: undoes}, Change{
 		Edit: func(o *unstructured.Unstructured, r actions.Request) error {
-			if fields := writeSecrets(o, secret); fields != nil {
-				return &actions.ConflictError{Reason: fmt.Sprintf("Another client has since modified %s in %s: nothing was sent.", strings.Join(fields, ", "), r.Target)}
+			changed, unproven := changedSince(&u, o, secret)
+			if changed != nil {
+				return &actions.ConflictError{Reason: fmt.Sprintf("The value of %s in %s was modified since this change: nothing was sent.", strings.Join(changed, ", "), r.Target)}
 			}
+
+			// A confirmation has shown the proof or required the phrase, and its facts notice any change since.
+			isConfirmed := r.IsDryRun() || r.WasAsked() || r.Override == overwrite
+			if unproven != nil && !isConfirmed {
+				return refuseUnproven(r.Target, unproven)
+			}
+
+			edits.Force(o.Object, secret)
 			if conflicts := edits.Apply(o.Object, plain); conflicts != nil {
 				return overtaken(r.Target, o.Object, plain, conflicts)
 			}
@@ -178,4 +229,20 @@ func takeBack(u actions.Undo, plain, secret []edits.Edit, stays []string) action
 		},
 		Done: func(actions.Request) string { return "was reverted to its previous state" },
 	})
+
+	try := a.Try
+	a.Try = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (actions.Preview, error) {
+		preview, err := try(ctx, c, t, input)
+		if err != nil {
+			return preview, err
+		}
+
+		if _, unproven := changedSince(&u, &unstructured.Unstructured{Object: preview.Effect.Before}, secret); unproven != nil {
+			return preview, refuseUnproven(t, unproven)
+		}
+
+		return preview, nil
+	}
+
+	return a
 }

@@ -26,7 +26,7 @@ func volumeOf(o map[string]any) string {
 // createClaim returns the action that creates a deleted claim again, on the volume that has its data. A retained volume
 // refers to the deleted claim by its UID until somebody removes that.
 func createClaim(volume string) actions.Action {
-	a := creation("undo.create", "Undo", actions.AnyObject)
+	a := relinkingCreation()
 	preview, create := a.Preview, a.Do
 	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (impact.Notes, error) {
 		notes, err := preview(ctx, c, t, input)

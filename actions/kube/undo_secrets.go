@@ -1,6 +1,7 @@
 package kube
 
 import (
+	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
@@ -125,18 +126,49 @@ func holdsMask(v any) (found bool) {
 	return found
 }
 
-// writeSecrets makes edits whose old values are known only masked. It returns those whose field has changed since.
-func writeSecrets(o *unstructured.Unstructured, all []edits.Edit) (conflicts []string) {
-	now := masked(o.Object)
+// changedSince examines the fields that undo would overwrite, and whose values the record has only masked. It returns
+// those that have changed since, and those of which that cannot be ruled out. all are the reversed edits.
+func changedSince(u *actions.Undo, o *unstructured.Unstructured, all []edits.Edit) (changed, unproven []string) {
+	if len(all) == 0 {
+		return nil, nil
+	}
+
+	shown := masked(o.Object)
+	sameVersion := u.ResourceVersion != "" && u.ResourceVersion == o.GetResourceVersion()
+	sameSpec := u.Generation > 0 && u.Generation == o.GetGeneration()
+
 	for _, e := range all {
-		if !reflect.DeepEqual(edits.At(now, e.Path), e.Was) && !reflect.DeepEqual(edits.At(o.Object, e.Path), e.Is) {
-			conflicts = append(conflicts, e.Field())
+		now := edits.At(o.Object, e.Path)
+		digest, hasDigest := u.Digests[digestKey(e)]
+
+		switch {
+		case reflect.DeepEqual(now, e.Is), reflect.DeepEqual(now, e.Was):
+		case hasDigest && digest == digestOf(now):
+		case hasDigest, !reflect.DeepEqual(edits.At(shown, e.Path), e.Was):
+			changed = append(changed, e.Field())
+		case sameVersion, sameSpec && e.Path[0] == "spec":
+		default:
+			unproven = append(unproven, e.Field())
 		}
 	}
-	if conflicts == nil {
-		edits.Force(o.Object, all)
-	}
-	return conflicts
+
+	return changed, unproven
+}
+
+// digestKey is unambiguous, unlike [edits.Edit.Field]: a key may contain a dot.
+func digestKey(e edits.Edit) string { return fmt.Sprintf("%q", e.Path) }
+
+func digestOf[T any](value T) [sha256.Size]byte {
+	text, _ := json.Marshal(value) // it was decoded from JSON
+	return sha256.Sum256(text)
+}
+
+// overwrite is what the user types to let undo replace a value that may be a later one.
+const overwrite = "overwrite"
+
+func refuseUnproven(t actions.Target, fields []string) error {
+	reason := "%s may have been modified since this change, and fathom cannot tell whether the masked value of %s is still the one that it wrote."
+	return &actions.Refusal{Reason: fmt.Sprintf(reason, t, strings.Join(fields, ", ")), Override: overwrite}
 }
 
 // masked returns a copy of an object without its secrets. What is only unpacked for display is masked as a whole.

@@ -10,12 +10,15 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"fathom/cluster"
 	"fathom/internal/diff/edits"
 	"fathom/internal/figure"
+	"fathom/internal/impact"
 	"fathom/internal/manifests"
 	"fathom/internal/mask"
 )
@@ -116,4 +119,37 @@ func writtenFields(o *unstructured.Unstructured) *unstructured.Unstructured {
 	unstructured.RemoveNestedField(o.Object, "metadata", "annotations", corev1.LastAppliedConfigAnnotation)
 
 	return o
+}
+
+// Relink keeps the garbage collector from deleting an object that is created again, and says how. A reference goes to
+// the object that now has the owner's name, and is dropped if there is none. One that cannot be checked stays.
+func Relink(ctx context.Context, c *cluster.Cluster, o *unstructured.Unstructured) (notes impact.Notes) {
+	s := NewSurvey(c)
+	var refs []metav1.OwnerReference
+
+	for _, ref := range o.GetOwnerReferences() {
+		byName := ref
+		byName.UID = ""
+
+		owner, err := s.owner(ctx, o.GetNamespace(), byName)
+		isTerminating := err == nil && owner.GetDeletionTimestamp() != nil
+
+		switch {
+		case apierrors.IsNotFound(err), isTerminating:
+			text := "Owner %s %s was deleted, so the object will be re-created without that owner. To keep the link, restore the owner first."
+			notes = append(notes, impact.Warning.Says(fmt.Sprintf(text, ref.Kind, ref.Name)))
+			continue
+		case err == nil && owner.GetUID() != ref.UID:
+			ref.UID = owner.GetUID()
+			notes = append(notes, impact.Plan.Says(fmt.Sprintf("Owner %s %s was re-created: the object will be linked to it.", ref.Kind, ref.Name)))
+		}
+
+		refs = append(refs, ref)
+	}
+
+	if notes != nil {
+		o.SetOwnerReferences(refs)
+	}
+
+	return notes
 }

@@ -179,11 +179,15 @@ func (e *execution) overwrite(ctx context.Context, c *cluster.Cluster, r actions
 		it.requestClusterIPs(body)
 
 		r.Target.UID = string(now.GetUID())
-		if err := kube.KeepChanged(r, now, body); err != nil {
+		undo, err := kube.KeepChanged(r, now, body)
+		if err != nil {
 			return "", err
 		}
 
 		result, err := writeObject(ctx, c, r, body)
+		if err == nil {
+			kube.KeepVersion(r, undo, result.stored)
+		}
 		if !apierrors.IsConflict(err) || left == 1 {
 			e.noteOmissions(it, result)
 			return it.target.String() + " overwritten", err

@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/kubernetes/scheme"
 )
 
 // Strip removes what the API server generates from an object, so that it can be created again or under another name. It
@@ -152,4 +153,49 @@ func Remade(resource string, o *unstructured.Unstructured) bool {
 		return o.GetName() == "kube-root-ca.crt" || o.GetName() == "openshift-service-ca.crt"
 	}
 	return false
+}
+
+// Recreatable returns a copy of an object with which it can be created again in its place. Unlike [Strip], it keeps
+// whatever cannot be had again otherwise.
+func Recreatable(o *unstructured.Unstructured) *unstructured.Unstructured {
+	again := o.DeepCopy()
+	Strip(again)
+
+	keep := func(path ...string) {
+		if value, found, _ := unstructured.NestedFieldNoCopy(o.Object, path...); found {
+			_ = unstructured.SetNestedField(again.Object, value, path...) // the path exists in the original
+		}
+	}
+
+	switch o.GroupVersionKind().GroupKind().String() {
+	case "PersistentVolume": // otherwise the volume, with its data, would go to any claim
+		keep("spec", "claimRef")
+	case "PersistentVolumeClaim":
+		keep("spec", "volumeName")
+	case "Service": // an allocated address has no field manager, unlike one that a client has chosen
+		if isManaged(o, "f:spec", "f:clusterIP") || isManaged(o, "f:spec", "f:clusterIPs") {
+			keep("spec", "clusterIP")
+			keep("spec", "clusterIPs")
+		}
+	case "Pod": // neither has the scheduler's binding
+		if isManaged(o, "f:spec", "f:nodeName") {
+			keep("spec", "nodeName")
+		}
+	}
+
+	if statusMayBeData(o) {
+		keep("status")
+	}
+
+	return again
+}
+
+// statusMayBeData is true for a custom resource without a sign of a status subresource. Its status is then stored like any
+// other field. If there is one after all, the API server ignores the status of a new object.
+func statusMayBeData(o *unstructured.Unstructured) bool {
+	hasSubresource := slices.ContainsFunc(o.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
+		return entry.Subresource == "status" && entry.APIVersion == o.GetAPIVersion()
+	})
+
+	return !hasSubresource && !scheme.Scheme.IsGroupRegistered(o.GroupVersionKind().Group)
 }

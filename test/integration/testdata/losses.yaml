@@ -33,7 +33,7 @@ owner was re-created:
   create: [*parent]
   says: [ConfigMap child will be DELETED, has another UID]
   destroys: true
-  except: {restore: create 1}
+  except: {restore: create 1, undo: the object will be linked to it}
   gone: [ConfigMap/child]
 
 owner exists:
