@@ -116,8 +116,10 @@ func (a Action) WithoutUndo(outcomes []Outcome) (Action, []Target) {
 	a.Title += " without undo"
 	a.withoutUndo = sent + ": " + outcomes[first].unkept().Error() + ". If you continue, fathom cannot undo this."
 
-	// Pods are replaced, but any other object is then gone for good.
-	if a.Verb == "delete" && slices.ContainsFunc(left, func(t Target) bool { return t.Resource != "pods" }) {
+	// Pods are replaced, but any other object is then gone for good, and so is an existing key's value.
+	deletes := a.Verb == "delete" && slices.ContainsFunc(left, func(t Target) bool { return t.Resource != "pods" })
+	dropsValue := slices.ContainsFunc(left, func(t Target) bool { return t.Kind == "Key" && t.ResourceVersion != "0" })
+	if deletes || dropsValue {
 		a.Risk = Critical
 	}
 

@@ -44,7 +44,7 @@ func putKey() actions.Action {
 		ID: IDPutKey, Title: "Make key", Verb: "txn", Etcd: true, Resources: []string{"keys"}, Risk: actions.Reversible, RiskOf: riskOfWrite,
 		Key:     keymap.Key{Keys: "a", Help: "create a key"},
 		Input:   &actions.Input{Prompt: "Value (one line; press e later to edit)", Initial: valueOf, Check: anyValue, Exact: true, Hidden: true},
-		Preview: previewPutKey, Do: doPutKey, Verify: verifyPutKey,
+		Preview: previewPutKey, Do: doPutKey, Verify: verifyPutKey, Undoable: true,
 	}
 }
 
@@ -53,15 +53,15 @@ func editKey() actions.Action {
 		ID: IDEditKey, Title: "Write key", Verb: "txn", Etcd: true, Resources: []string{"keys"}, Risk: actions.Reversible, RiskOf: riskOfWrite,
 		Key:     keymap.Key{Keys: "e", Help: "edit the value", Hint: true},
 		Input:   &actions.Input{Prompt: "New value", Initial: valueOf, Check: anyValue, Exact: true, Hidden: true},
-		Preview: previewEditKey, Do: doEditKey, Verify: verifyEditKey,
+		Preview: previewEditKey, Do: doEditKey, Verify: verifyEditKey, Undoable: true, Loses: lossOfEach(lossOfEdit),
 	}
 }
 
 func deleteKey() actions.Action {
 	return actions.Action{
-		ID: IDDeleteKey, Title: "Delete key", Verb: "txn", Etcd: true, Resources: []string{"keys"}, Risk: actions.Critical,
+		ID: IDDeleteKey, Title: "Delete key", Verb: "txn", Etcd: true, Resources: []string{"keys"}, Risk: actions.Reversible, RiskOf: riskOfWrite,
 		Key:     keymap.Key{Keys: "ctrl+d ctrl+k", Help: "delete the key"},
-		Preview: previewDeleteKey, Do: doDeleteKey, Verify: verifyDeleteKey,
+		Preview: previewDeleteKey, Do: doDeleteKey, Verify: verifyDeleteKey, Undoable: true, Loses: lossOfEach(lossOfDeletion),
 	}
 }
 
@@ -172,17 +172,44 @@ func commit(ctx context.Context, conn *cluster.Member, t actions.Target, rev int
 	return 0, &actions.ConflictError{Reason: fmt.Sprintf("%s was modified concurrently: etcd rejected the write, so nothing was changed", t)}
 }
 
-// put returns the operation that writes a value. An existing key keeps its lease: a put without one would detach it,
-// and an Event, for example, would stay for ever.
-func put(t actions.Target, rev int64, value string) *pb.RequestOp {
-	return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte(t.Name), Value: []byte(value), IgnoreLease: rev != 0}}}
+// keyWrite is the creation, change or deletion of one key.
+type keyWrite struct {
+	was   *mvccpb.KeyValue // nil if the key is created
+	value *string          // nil if the key is deleted
+	lease int64            // for a key that is created
 }
 
-func leaseNote(kv *mvccpb.KeyValue) impact.Note {
-	if kv.Lease == 0 {
+// send keeps the undo record, and makes the write if the key is still as it was. It returns the resulting revision.
+func (w keyWrite) send(ctx context.Context, c *cluster.Cluster, conn *cluster.Member, r actions.Request) (int64, error) {
+	key := []byte(r.Target.Name)
+	op := &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: key}}}
+	if w.value != nil {
+		// An existing key keeps its lease: a put without one would detach it, and an Event, for example, would stay for ever.
+		put := &pb.PutRequest{Key: key, Value: []byte(*w.value), Lease: w.lease, IgnoreLease: w.was != nil}
+		op.Request = &pb.RequestOp_RequestPut{RequestPut: put}
+	}
+
+	undo := w.undo(c, r.Target.Name)
+	if undo != nil {
+		if err := r.Keep(undo); err != nil {
+			return 0, err
+		}
+	}
+
+	at, err := commit(ctx, conn, r.Target, w.was.GetModRevision(), op)
+	if err == nil && undo != nil {
+		undo.Key.Revision = at
+		r.KeepAfter(undo)
+	}
+
+	return at, err
+}
+
+func leaseNote(lease int64) impact.Note {
+	if lease == 0 {
 		return impact.Routine.Says("The key has no lease.")
 	}
-	return impact.Plan.Says(fmt.Sprintf("The key keeps lease %x and will be deleted when the lease expires.", kv.Lease))
+	return impact.Plan.Says(fmt.Sprintf("The key keeps lease %x and will be deleted when the lease expires.", lease))
 }
 
 // beneath explains why it is dangerous to write to etcd behind the API server's back.
@@ -221,11 +248,11 @@ func doPutKey(ctx context.Context, c *cluster.Cluster, r actions.Request) (strin
 	if r.Target.ResourceVersion != absent {
 		return "", &actions.ConflictError{Reason: r.Target.String() + " already exists: nothing was sent"}
 	}
-	rev, _, conn, err := planKey(ctx, c, r.Target)
+	_, _, conn, err := planKey(ctx, c, r.Target)
 	if err != nil {
 		return "", err
 	}
-	at, err := commit(ctx, conn, r.Target, rev, put(r.Target, rev, r.Input))
+	at, err := keyWrite{value: &r.Input}.send(ctx, c, conn, r)
 	if err != nil {
 		return "", err
 	}
@@ -246,7 +273,7 @@ func previewEditKey(ctx context.Context, c *cluster.Cluster, t actions.Target, v
 	return append(impact.Notes{
 		impact.Plan.Says(fmt.Sprintf("The value of %s will be replaced: size %s before, %s after.", t, bytes(int64(len(kv.Value))), bytes(int64(len(value))))),
 		impact.Routine.Says(fmt.Sprintf("Your edit is based on revision %d. The key has been written %s. Saving will fail if the key changes in the meantime.", kv.ModRevision, times(kv.Version))),
-		leaseNote(kv),
+		leaseNote(kv.Lease),
 	}, beneath(c, t, false)...), nil
 }
 
@@ -268,7 +295,7 @@ func doEditKey(ctx context.Context, c *cluster.Cluster, r actions.Request) (stri
 	if gobytes.Equal(kv.Value, []byte(r.Input)) {
 		return fmt.Sprintf("%s already has this value: nothing was sent", r.Target), nil
 	}
-	at, err := commit(ctx, conn, r.Target, rev, put(r.Target, rev, r.Input))
+	at, err := keyWrite{was: kv, value: &r.Input}.send(ctx, c, conn, r)
 	if err != nil {
 		return "", err
 	}
@@ -302,7 +329,7 @@ func doDeleteKey(ctx context.Context, c *cluster.Cluster, r actions.Request) (st
 	if kv == nil {
 		return "", &actions.ConflictError{Reason: r.Target.String() + " does not exist: nothing was sent"}
 	}
-	at, err := commit(ctx, conn, r.Target, rev, &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: []byte(r.Target.Name)}}})
+	at, err := keyWrite{was: kv}.send(ctx, c, conn, r)
 	if err != nil {
 		return "", err
 	}

@@ -191,7 +191,7 @@ func testKeysOfKubernetes(t *testing.T) {
 	}{
 		{"keys.put", testactions.KeyTarget("/registry/x", nil), actions.Critical}, {"keys.put", testactions.KeyTarget("/x", nil), actions.Reversible},
 		{"keys.edit", pod, actions.Critical}, {"keys.edit", other, actions.Reversible}, {"keys.edit", compact, actions.Critical},
-		{"keys.delete", pod, actions.Critical}, {"keys.delete", other, actions.Critical}, {"objects.delete", pod, actions.Reversible},
+		{"keys.delete", pod, actions.Critical}, {"keys.delete", other, actions.Reversible}, {"objects.delete", pod, actions.Reversible},
 	} {
 		if got := r.Risk(r.Action(c.id), c.target); got != c.want {
 			t.Errorf("%v on %v is %v, want %v", c.id, c.target, got, c.want)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -24,7 +25,7 @@ func revokeLease() actions.Action {
 	return actions.Action{
 		ID: "leases.revoke", Title: "Revoke lease", Verb: "leaserevoke", Etcd: true, Resources: []string{"leases"}, Risk: actions.Critical,
 		Key:     keymap.Key{Keys: "ctrl+d ctrl+k", Help: "revoke the lease and delete its keys", Hint: true},
-		Preview: previewRevokeLease, Do: doRevokeLease, Verify: verifyRevokeLease,
+		Preview: previewRevokeLease, Do: doRevokeLease, Verify: verifyRevokeLease, Loses: lossOfEach(lossOfLease),
 	}
 }
 
@@ -64,24 +65,51 @@ func previewRevokeLease(ctx context.Context, c *cluster.Cluster, t actions.Targe
 	case l == nil:
 		return nil, actions.Refuse("lease %x has already expired or been revoked", id)
 	}
-	notes := impact.Notes{impact.Plan.Says(fmt.Sprintf("Lease %x (%d s remaining, granted TTL %d s) will be revoked, deleting %s immediately.",
-		id, l.TTL, l.GrantedTTL, figure.Plural(len(l.Keys), "key")))}
+	return impact.Notes{
+		impact.Plan.Says(fmt.Sprintf("Lease %x (%d s remaining, granted TTL %d s) will be revoked.", id, l.TTL, l.GrantedTTL)),
+		impact.Warning.Says("The lease holder will lose its lock, leadership or service registration."),
+	}, nil
+}
+
+// lossOfLease names the keys that are deleted with a lease.
+func lossOfLease(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) (loss actions.Loss, err error) {
+	id, err := leaseID(t)
+	if err != nil {
+		return loss, err
+	}
+
+	l, _, err := readLease(ctx, c, id)
+	if err != nil || len(l.GetKeys()) == 0 {
+		return loss, err
+	}
+
+	var names []string
 	kubernetes := 0
-	for i, k := range l.Keys {
-		if ofKubernetes(c, string(k)) {
+	for _, key := range l.Keys {
+		names = append(names, string(key))
+		if ofKubernetes(c, string(key)) {
 			kubernetes++
 		}
-		switch {
-		case i < maxLeaseKeys:
-			notes = append(notes, impact.Plan.Says("  "+string(k)))
-		case i == maxLeaseKeys:
-			notes = append(notes, impact.Plan.Says(fmt.Sprintf("  and %d more", len(l.Keys)-maxLeaseKeys)))
-		}
 	}
+	slices.Sort(names)
+
+	loss.Facts = attachedKeys(l)
+	loss.Lines = []string{fmt.Sprintf("%s will be deleted immediately, which cannot be undone: %s.", figure.Plural(len(names), "key"), figure.Some(names, maxLeaseKeys))}
 	if kubernetes > 0 {
-		notes = append(notes, impact.Warning.Says(fmt.Sprintf("This includes %s owned by Kubernetes. The API server is bypassed: no finalizers, no audit logging.", figure.Plural(kubernetes, "key"))))
+		text := "This includes %s owned by Kubernetes. The API server is bypassed: no finalizers, no audit logging."
+		loss.Notes = impact.Notes{impact.Warning.Says(fmt.Sprintf(text, figure.Plural(kubernetes, "key")))}
 	}
-	return append(notes, impact.Warning.Says("The lease holder will lose its lock, leadership or service registration. Keys attached in the meantime are also deleted.")), nil
+
+	return loss, nil
+}
+
+func attachedKeys(l *pb.LeaseTimeToLiveResponse) (facts actions.Facts) {
+	for _, key := range l.Keys {
+		text := fmt.Sprintf("Key %s was attached to lease %x.", key, l.ID)
+		facts = append(facts, actions.Fact{Of: impact.Object{Kind: "Key", Name: string(key)}, Part: "deleted", Text: text})
+	}
+
+	return facts
 }
 
 func doRevokeLease(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
@@ -95,6 +123,9 @@ func doRevokeLease(ctx context.Context, c *cluster.Cluster, r actions.Request) (
 	}
 	if l == nil {
 		return "", &actions.ConflictError{Reason: fmt.Sprintf("lease %x has already expired or been revoked: nothing was sent", id)}
+	}
+	if err := r.Check(attachedKeys(l)); err != nil {
+		return "", err
 	}
 	_, err = conn.Lease().LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: id})
 	switch {

@@ -125,4 +125,10 @@ func TestKeysPutEditDelete(t *testing.T) {
 		return nil
 	})
 	term.WaitUntil("the key gone from the tree", func(s string) bool { return strings.Contains(s, "first") && !strings.Contains(s, "▸   second") })
+
+	term.Command("journal", "Delete key")
+	term.Type("u")
+	term.WaitFor("will be re-created", "+tw", testcluster.AsksYes)
+	term.Answer("y")
+	h.holds(t, "/app/second", "tw", lease.ID)
 }

@@ -78,7 +78,7 @@ func TestRevokeLease(t *testing.T) {
 		term.Keys("C-d")
 		term.WaitFor("Type " + id + " to continue")
 		said := dialogText(term.WaitFor("Revoke lease"))
-		for _, want := range append([]string{fmt.Sprintf("Lease %x (", int64(mine.id)), "deleting 3 keys immediately"}, mine.keys...) {
+		for _, want := range append([]string{fmt.Sprintf("Lease %x (", int64(mine.id)), "3 keys will be deleted immediately"}, mine.keys...) {
 			if !strings.Contains(said, want) {
 				t.Errorf("the dialog does not say %q: %s", want, said)
 			}

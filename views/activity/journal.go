@@ -11,6 +11,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/actions"
+	etcdactions "fathom/actions/etcd"
 	kubeactions "fathom/actions/kube"
 	"fathom/cluster"
 	"fathom/internal/drafts"
@@ -19,6 +20,7 @@ import (
 	"fathom/internal/yamltext"
 	"fathom/keymap"
 	"fathom/theme"
+	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/document"
@@ -128,22 +130,43 @@ func (p *past) takeBack(r *pastRow) tea.Cmd {
 		if again, err := p.Env.Runner.Again(ctx, r.Past, u); err == nil && again != nil {
 			return views.Toast(fmt.Sprintf("You changed this object again %s ago (%s). Undo that change first.", figure.Age(p.Env.Now().Sub(again.At)), again.Action), true)()
 		}
-		if secrets := kubeactions.Secrets(u); len(secrets) > 0 {
+		if secrets := secretsOf(u); len(secrets) > 0 {
 			return p.askSecrets(ctx, r.AuditID, u, secrets)
 		}
-		return undoing(u, nil)
+		return undoing(p.Env, u, nil)
 	})
 }
 
+// secretsOf returns the masked values that the user has to enter for an undo, by field.
+func secretsOf(u *actions.Undo) map[string]string {
+	if u.Key != nil {
+		return etcdactions.Secrets(u)
+	}
+
+	return kubeactions.Secrets(u)
+}
+
+// back returns the action that undoes a change, with its target and its input.
+func back(u *actions.Undo, secrets map[string]string) (actions.Action, actions.Target, string, error) {
+	if u.Key != nil {
+		return etcdactions.Back(u, secrets)
+	}
+
+	return kubeactions.Back(u, secrets)
+}
+
 // undoing returns the question whether to take a change back.
-func undoing(u *actions.Undo, secrets map[string]string) tea.Msg {
-	a, t, input, err := kubeactions.Back(u, secrets)
+func undoing(env *views.Env, u *actions.Undo, secrets map[string]string) tea.Msg {
+	a, t, input, err := back(u, secrets)
 	if err != nil {
 		return views.Failed(err)
 	}
 	m := pane.ActMsg{Action: a, Targets: []actions.Target{t}}
 	if a.Input != nil {
 		m.Input = &input
+	}
+	if u.Key != nil {
+		m.Detail = func(ctx context.Context, _ string) [][]draw.Span { return keyDetail(ctx, env, u.Key, input) }
 	}
 	return m
 }
@@ -159,7 +182,7 @@ func (p *past) askSecrets(ctx context.Context, id string, u *actions.Undo, secre
 		if err != nil {
 			return nil, err
 		}
-		a, t, input, err := kubeactions.Back(u, given)
+		a, t, input, err := back(u, given)
 		if err == nil && a.Input != nil {
 			err = a.Input.Check(t, input)
 		}
@@ -170,7 +193,7 @@ func (p *past) askSecrets(ctx context.Context, id string, u *actions.Undo, secre
 	})
 	notes := []string{u.Target.String() + ".", "fathom does not store secret values. To undo, replace each masked value with its plaintext."}
 	d := &drafts.Draft{Base: []byte(ed.Text), Shown: true, Secret: true, Revision: 1}
-	if _, _, _, err := kubeactions.Back(u, nil); err == nil { // the rest can be undone without them
+	if _, _, _, err := back(u, nil); err == nil { // the rest can be undone without them
 		d.Revision = 0
 		notes = append(notes, "Values you leave masked will not be changed.")
 	}
@@ -184,7 +207,7 @@ func (p *past) askSecrets(ctx context.Context, id string, u *actions.Undo, secre
 	if err := json.Unmarshal([]byte(*m.Input), &given); err != nil {
 		return views.Failed(err)
 	}
-	msg = undoing(u, given)
+	msg = undoing(p.Env, u, given)
 	if asked, ok := msg.(pane.ActMsg); ok {
 		asked.Dialog = m.Dialog
 		return asked
@@ -249,6 +272,9 @@ func describeChange(env *views.Env, p *pastRow) (document.Page, error) {
 		fmt.Fprintf(&b, "\nfathom does not store secret values. Undo requires re-entering: %s\n", strings.Join(u.Lost, ", "))
 	}
 	b.WriteString(EditLines(u.Edits))
+	if u.Key != nil {
+		b.WriteString(keyLines(u.Key))
+	}
 	if u.Created {
 		b.WriteString("\nThis change created the object. Undo deletes it.\n")
 	}

@@ -1,0 +1,151 @@
+package etcd
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"fathom/actions"
+	"fathom/cluster"
+	"fathom/internal/impact"
+	"fathom/internal/mask"
+	"fathom/watchers/etcd/codec"
+)
+
+// An undo record has no secrets. This file decides what it has of a key's values, and says what undo therefore cannot restore.
+
+// valueField is the name of a key's value, where an object has the names of fields.
+const valueField = "value"
+
+// maxKeptValue is the largest value in an undo record, in bytes. It is the limit of a ConfigMap too.
+const maxKeptValue = 1 << 20
+
+// keepValue returns a value as an undo record has it. whyNot is set if the user cannot complete that by typing.
+func keepValue(c *cluster.Cluster, key string, value []byte) (kept *actions.KeyValue, whyNot string) {
+	options := codec.Options{Prefix: c.Etcd().Prefix(), ManagedFields: true}
+	onlySize := &actions.KeyValue{Text: new(mask.Options).Mark(string(value)), Masked: true}
+	if len(value) > maxKeptValue {
+		return onlySize, "the value is larger than " + bytes(maxKeptValue)
+	}
+
+	decoded := codec.Decode(key, value, options)
+	isText := utf8.Valid(value) && decoded.Format != codec.Binary && decoded.Format != codec.Protobuf
+	// The decoded form may leave out a part of the bytes.
+	hasSecrets := decoded.Masked || decoded.Format == codec.Encrypted || mask.Holds(string(value))
+
+	switch {
+	case !hasSecrets && isText:
+		return &actions.KeyValue{Text: string(value)}, ""
+	case !hasSecrets:
+		return &actions.KeyValue{Binary: value}, ""
+	case !isText || decoded.Format == codec.Encrypted:
+		return onlySize, "it has secrets, which fathom does not store"
+	}
+
+	editable, err := codec.Edit(key, value, options)
+	if err != nil || editable.Ext == "yaml" || !mask.Marked(editable.Text) { // YAML is not the stored form
+		return onlySize, ""
+	}
+
+	text := mask.Unnumber(editable.Text)
+	if value[len(value)-1] != '\n' {
+		text = strings.TrimSuffix(text, "\n") // added for editors
+	}
+
+	return &actions.KeyValue{Text: text, Masked: true}, ""
+}
+
+// undo returns the record for a write, or nil if the old value cannot be restored.
+func (w keyWrite) undo(c *cluster.Cluster, key string) *actions.Undo {
+	here := c.Recognition()
+	change := &actions.KeyChange{Name: []byte(key), Lease: w.lease, EtcdID: strconv.FormatUint(here.EtcdID, 16), KubeUID: here.Etcd.UID}
+	u := &actions.Undo{Target: actions.Target{Kind: "Key", Resource: "keys"}, Key: change}
+
+	if w.was != nil {
+		kept, whyNot := keepValue(c, key, w.was.Value)
+		if whyNot != "" {
+			return nil
+		}
+
+		change.Was, change.Lease = kept, w.was.Lease
+		if kept.Masked {
+			u.Lost = []string{valueField}
+		}
+	}
+	if w.value != nil {
+		change.Is, _ = keepValue(c, key, []byte(*w.value))
+		if change.Is.Masked {
+			u.Digests = actions.Digests{valueField: sha256.Sum256([]byte(*w.value))}
+		}
+	}
+
+	return u
+}
+
+// loss says what undo cannot restore after a write.
+func (w keyWrite) loss(c *cluster.Cluster, key string) (loss actions.Loss) {
+	if w.was == nil {
+		return loss
+	}
+
+	options := codec.Options{Prefix: c.Etcd().Prefix()}
+	secrets := codec.Secrets(key, w.was.Value, options)
+
+	var remaining []string
+	if w.value != nil {
+		remaining = codec.Secrets(key, []byte(*w.value), options)
+	}
+	allRemain := len(secrets) > 0 && !slices.ContainsFunc(secrets, func(secret string) bool { return !slices.Contains(remaining, secret) })
+
+	switch kept, whyNot := keepValue(c, key, w.was.Value); {
+	case whyNot != "":
+		loss.Lines = []string{"The current value will be lost at the next compaction. Undo cannot restore it, because " + whyNot + "."}
+	case kept.Masked && (!allRemain || mask.AllMasked(kept.Text)):
+		loss.Lines = []string{"A masked value will be lost at the next compaction: fathom does not store it, so undo cannot restore it."}
+	case kept.Masked:
+		loss.Notes = impact.Notes{impact.Warning.Says("Undo cannot restore the value unless you enter its masked parts again.")}
+	}
+
+	if w.value == nil && w.was.Lease != 0 {
+		loss.Lines = append(loss.Lines, fmt.Sprintf("Undo cannot restore the key once lease %x has expired.", w.was.Lease))
+	}
+
+	return loss
+}
+
+func lossOfEdit(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (actions.Loss, error) {
+	_, kv, _, err := planKey(ctx, c, t)
+	return keyWrite{was: kv, value: &input}.loss(c, t.Name), err
+}
+
+func lossOfDeletion(ctx context.Context, c *cluster.Cluster, t actions.Target, _ string) (actions.Loss, error) {
+	_, kv, _, err := planKey(ctx, c, t)
+	return keyWrite{was: kv}.loss(c, t.Name), err
+}
+
+// lossOfEach returns the safety check for keys or leases, whose losses are independent of each other.
+func lossOfEach(lose func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (actions.Loss, error)) actions.LossCheck {
+	return func(ctx context.Context, c *cluster.Cluster, query actions.LossQuery) []actions.Loss {
+		losses := make([]actions.Loss, len(query.Targets))
+
+		actions.AtOnce(query.Targets, func(i int, t actions.Target) {
+			loss, err := lose(ctx, c, t, query.Input)
+			if err == nil {
+				losses[i] = loss
+				return
+			}
+
+			// After a conflict, nothing is sent for this target.
+			if _, isConflict := errors.AsType[*actions.ConflictError](err); !isConflict {
+				losses[i].Unread = err
+			}
+		})
+
+		return losses
+	}
+}

@@ -1,0 +1,57 @@
+package activity
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"fathom/actions"
+	"fathom/internal/diff/edits"
+	"fathom/ui/draw"
+	"fathom/views"
+	"fathom/views/document"
+	"fathom/watchers/etcd/codec"
+	"fathom/watchers/etcd/keys"
+)
+
+// keyLines returns the change of an etcd key as text for [document.NewDiff].
+func keyLines(change *actions.KeyChange) string {
+	show := func(value *actions.KeyValue) string {
+		if value != nil && value.Masked {
+			return value.Text
+		}
+
+		return codec.Decode(string(change.Name), value.Bytes(), codec.Options{ForDiff: true}).Text
+	}
+
+	edit := edits.Edit{Path: []string{"value"}}
+	if change.Was != nil {
+		edit.Was, edit.Lost = strings.TrimSuffix(show(change.Was), "\n"), change.Was.Masked
+	}
+	if change.Is != nil {
+		edit.Is = strings.TrimSuffix(show(change.Is), "\n")
+	}
+
+	text := EditLines([]edits.Edit{edit})
+	if change.Was == nil {
+		text += "\nThis change created the key. Undo deletes it.\n"
+	}
+
+	return text
+}
+
+// keyDetail returns the diff from a key's current value to the one that undo writes. If the key cannot be read, the
+// preview says so.
+func keyDetail(ctx context.Context, env *views.Env, change *actions.KeyChange, input string) [][]draw.Span {
+	if env.Cluster.Etcd() == nil {
+		return nil
+	}
+
+	reader := keys.NewReader(env.Cluster.Etcd())
+	current, err := reader.GetCurrent(ctx, string(change.Name))
+	if err != nil && !errors.Is(err, keys.ErrNoKey) {
+		return nil
+	}
+
+	return document.DialogDiff(codec.Diff(string(change.Name), current.Value, []byte(input), codec.Options{Prefix: reader.Prefix(), Err: ctx.Err}))
+}
