@@ -29,7 +29,11 @@ const maxKeptValue = 1 << 20
 func keepValue(c *cluster.Cluster, key string, value []byte) (kept *actions.KeyValue, whyNot string) {
 	options := codec.Options{Prefix: c.Etcd().Prefix(), ManagedFields: true}
 	onlySize := &actions.KeyValue{Text: new(mask.Options).Mark(string(value)), Masked: true}
-	if len(value) > maxKeptValue {
+
+	switch {
+	case mask.Holds(key):
+		return onlySize, "the key's name has a secret, which fathom does not store"
+	case len(value) > maxKeptValue:
 		return onlySize, "the value is larger than " + bytes(maxKeptValue)
 	}
 
@@ -60,11 +64,15 @@ func keepValue(c *cluster.Cluster, key string, value []byte) (kept *actions.KeyV
 	return &actions.KeyValue{Text: text, Masked: true}, ""
 }
 
-// undo returns the record for a write, or nil if the old value cannot be restored.
+// undo returns the record for a write, or nil if there can be none.
 func (w keyWrite) undo(c *cluster.Cluster, key string) *actions.Undo {
+	if mask.Holds(key) {
+		return nil
+	}
+
 	here := c.Recognition()
 	change := &actions.KeyChange{Name: []byte(key), Lease: w.lease, EtcdID: strconv.FormatUint(here.EtcdID, 16), KubeUID: here.Etcd.UID}
-	u := &actions.Undo{Target: actions.Target{Kind: "Key", Resource: "keys"}, Key: change}
+	u := &actions.Undo{Target: actions.Target{Kind: "Key", Resource: "keys", Name: key}, Key: change}
 
 	if w.was != nil {
 		kept, whyNot := keepValue(c, key, w.was.Value)

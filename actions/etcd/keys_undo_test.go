@@ -121,6 +121,7 @@ func TestKeyRequiresTheNameIfUndoCannotRestoreIt(t *testing.T) {
 		"password in JSON":      {id: IDEditKey, was: `{"password":"` + password + `"}`, is: "{}", says: "masked value will be lost", needsName: true},
 		"password deleted":      {id: IDDeleteKey, was: withPassword, says: "masked value will be lost", needsName: true},
 		"secret by name":        {id: IDEditKey, key: "/password", was: password, is: "Ab1vLm2xPw91", says: "masked value will be lost", needsName: true},
+		"secret in the name":    {id: IDDeleteKey, key: "?password=" + password, was: "1", says: "name has a secret", needsName: true},
 		"binary with password":  {id: IDDeleteKey, was: "\x00password=" + password, says: "it has secrets", needsName: true},
 		"encrypted":             {id: IDDeleteKey, was: "k8s:enc:aescbc:v1:key1:" + password, says: "it has secrets", needsName: true},
 		"too large":             {id: IDEditKey, was: strings.Repeat("x", maxKeptValue+1), is: "x", says: "larger than 1 MiB", needsName: true},

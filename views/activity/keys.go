@@ -26,10 +26,11 @@ func keyLines(change *actions.KeyChange) string {
 
 	edit := edits.Edit{Path: []string{"value"}}
 	if change.Was != nil {
-		edit.Was, edit.Lost = strings.TrimSuffix(show(change.Was), "\n"), change.Was.Masked
+		edit.Was = strings.TrimSuffix(show(change.Was), "\n")
 	}
 	if change.Is != nil {
 		edit.Is = strings.TrimSuffix(show(change.Is), "\n")
+		edit.Lost = change.Is.Masked
 	}
 
 	text := EditLines([]edits.Edit{edit})
