@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"fathom/actions"
 )
 
 // Random changes are made and reverted under the real controllers. Whatever disappears was named by the confirmation,
