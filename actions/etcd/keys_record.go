@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -29,11 +30,7 @@ const maxKeptValue = 1 << 20
 func keepValue(c *cluster.Cluster, key string, value []byte) (kept *actions.KeyValue, whyNot string) {
 	options := codec.Options{Prefix: c.Etcd().Prefix(), ManagedFields: true}
 	onlySize := &actions.KeyValue{Text: new(mask.Options).Mark(string(value)), Masked: true}
-
-	switch {
-	case mask.Holds(key):
-		return onlySize, "the key's name has a secret, which fathom does not store"
-	case len(value) > maxKeptValue:
+	if len(value) > maxKeptValue {
 		return onlySize, "the value is larger than " + bytes(maxKeptValue)
 	}
 
@@ -64,32 +61,60 @@ func keepValue(c *cluster.Cluster, key string, value []byte) (kept *actions.KeyV
 	return &actions.KeyValue{Text: text, Masked: true}, ""
 }
 
+// kept returns both values of a write as its record has them, or why there can be no record.
+func (w keyWrite) kept(c *cluster.Cluster, key string) (was, is *actions.KeyValue, whyNot string) {
+	if mask.Holds(key) {
+		return nil, nil, "the key's name has a secret, which fathom does not store"
+	}
+
+	if w.was != nil {
+		was, whyNot = keepValue(c, key, w.was.Value)
+	}
+	if w.value != nil {
+		is, _ = keepValue(c, key, []byte(*w.value))
+	}
+	if whyNot != "" || was == nil || is == nil || !was.Masked && !is.Masked {
+		return was, is, whyNot
+	}
+
+	// Either value may repeat a secret that only the other names.
+	known := &mask.Masker{}
+	known.Learn(map[string]any{"was": string(w.was.Value), "is": *w.value})
+
+	for _, value := range []*actions.KeyValue{was, is} {
+		switch text := string(value.Bytes()); {
+		case known.Learned(text) == text:
+		case value.Binary == nil:
+			*value = actions.KeyValue{Text: known.Learned(text), Masked: true}
+		default:
+			*value = actions.KeyValue{Text: new(mask.Options).Mark(text), Masked: true}
+		}
+	}
+
+	return was, is, ""
+}
+
 // undo returns the record for a write, or nil if there can be none.
 func (w keyWrite) undo(c *cluster.Cluster, key string) *actions.Undo {
-	if mask.Holds(key) {
+	was, is, whyNot := w.kept(c, key)
+	if whyNot != "" {
 		return nil
 	}
 
 	here := c.Recognition()
-	change := &actions.KeyChange{Name: []byte(key), Lease: w.lease, EtcdID: strconv.FormatUint(here.EtcdID, 16), KubeUID: here.Etcd.UID}
-	u := &actions.Undo{Target: actions.Target{Kind: "Key", Resource: "keys", Name: key}, Key: change}
-
-	if w.was != nil {
-		kept, whyNot := keepValue(c, key, w.was.Value)
-		if whyNot != "" {
-			return nil
-		}
-
-		change.Was, change.Lease = kept, w.was.Lease
-		if kept.Masked {
-			u.Lost = []string{valueField}
-		}
+	u := &actions.Undo{
+		Target: actions.Target{Kind: "Key", Resource: "keys", Name: key},
+		Key: &actions.KeyChange{
+			Name: []byte(key), Was: was, Is: is, Lease: cmp.Or(w.was.GetLease(), w.lease),
+			EtcdID: strconv.FormatUint(here.EtcdID, 16), KubeUID: here.Etcd.UID,
+		},
 	}
-	if w.value != nil {
-		change.Is, _ = keepValue(c, key, []byte(*w.value))
-		if change.Is.Masked {
-			u.Digests = actions.Digests{valueField: sha256.Sum256([]byte(*w.value))}
-		}
+
+	if was != nil && was.Masked {
+		u.Lost = []string{valueField}
+	}
+	if is != nil && is.Masked {
+		u.Digests = actions.Digests{valueField: sha256.Sum256([]byte(*w.value))}
 	}
 
 	return u
@@ -108,9 +133,9 @@ func (w keyWrite) loss(c *cluster.Cluster, key string) (loss actions.Loss) {
 	if w.value != nil {
 		remaining = codec.Secrets(key, []byte(*w.value), options)
 	}
-	allRemain := len(secrets) > 0 && !slices.ContainsFunc(secrets, func(secret string) bool { return !slices.Contains(remaining, secret) })
+	allRemain := len(remaining) > 0 && !slices.ContainsFunc(secrets, func(secret string) bool { return !slices.Contains(remaining, secret) })
 
-	switch kept, whyNot := keepValue(c, key, w.was.Value); {
+	switch kept, _, whyNot := w.kept(c, key); {
 	case whyNot != "":
 		loss.Lines = []string{"The current value will be lost at the next compaction. Undo cannot restore it, because " + whyNot + "."}
 	case kept.Masked && (!allRemain || mask.AllMasked(kept.Text)):

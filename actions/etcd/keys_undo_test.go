@@ -118,6 +118,8 @@ func TestKeyRequiresTheNameIfUndoCannotRestoreIt(t *testing.T) {
 		"password kept":         {id: IDEditKey, was: withPassword, is: withPassword + "tls: on\n", says: "unless you enter"},
 		"password removed":      {id: IDEditKey, was: withPassword, is: "host: db\nport: 5432\n", says: "masked value will be lost", needsName: true},
 		"password replaced":     {id: IDEditKey, was: withPassword, is: strings.Replace(withPassword, "Zq8", "Ab1", 1), says: "masked value will be lost", needsName: true},
+		"password moved":        {id: IDEditKey, was: withPassword, is: "note: " + password, says: "masked value will be lost", needsName: true},
+		"password named":        {id: IDEditKey, was: "note: " + password, is: withPassword, says: "unless you enter"},
 		"password in JSON":      {id: IDEditKey, was: `{"password":"` + password + `"}`, is: "{}", says: "masked value will be lost", needsName: true},
 		"password deleted":      {id: IDDeleteKey, was: withPassword, says: "masked value will be lost", needsName: true},
 		"secret by name":        {id: IDEditKey, key: "/password", was: password, is: "Ab1vLm2xPw91", says: "masked value will be lost", needsName: true},

@@ -144,15 +144,35 @@ func changedSince(u *actions.Undo, o *unstructured.Unstructured, all []edits.Edi
 		switch {
 		case reflect.DeepEqual(now, e.Is), reflect.DeepEqual(now, e.Was):
 		case hasDigest && digest == digestOf(now):
-		case hasDigest, !reflect.DeepEqual(edits.At(shown, e.Path), e.Was):
+		case hasDigest:
 			changed = append(changed, e.Field())
 		case sameVersion, sameSpec && e.Path[0] == "spec":
-		default:
+		case reflect.DeepEqual(edits.At(shown, e.Path), e.Was), mayStandFor(e.Was, now):
 			unproven = append(unproven, e.Field())
+		default:
+			changed = append(changed, e.Field())
 		}
 	}
 
 	return changed, unproven
+}
+
+// mayStandFor reports whether a value of a record fits a present one. Masking the latter need not give the same masks:
+// what counts as a secret depends on the rest of the object, and on the version of fathom.
+func mayStandFor(kept, now any) bool {
+	switch kept := kept.(type) {
+	case string:
+		text, ok := now.(string)
+		return ok && (kept == text || mask.Marked(kept) && mask.MayStandFor(kept, text))
+	case []any:
+		list, ok := now.([]any)
+		return ok && slices.EqualFunc(kept, list, mayStandFor)
+	case map[string]any:
+		fields, ok := now.(map[string]any)
+		return ok && maps.EqualFunc(kept, fields, mayStandFor)
+	default:
+		return reflect.DeepEqual(kept, now)
+	}
 }
 
 // digestKey is unambiguous, unlike [edits.Edit.Field]: a key may contain a dot.

@@ -12,8 +12,10 @@ import (
 	"testing"
 
 	jsonpatch "gopkg.in/evanphx/json-patch.v4"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/actions"
+	"fathom/internal/diff/edits"
 	"fathom/internal/testutil/testactions"
 	"fathom/internal/testutil/testclock"
 )
@@ -190,4 +192,17 @@ func TestUndoRecordHasNoDigest(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A record may mask more or less than the present object would be masked.
+func TestChangedSinceWithOtherMasks(t *testing.T) {
+	o := &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{"args": []any{"--login", newPassword}}}}
+
+	for kept, mayBeTheSame := range map[string]bool{"<masked, 13 bytes>": true, "<masked, 12 bytes>": false} {
+		reversed := []edits.Edit{{Path: []string{"spec", "args"}, Was: []any{"--login", kept}, Lost: true}}
+
+		if changed, unproven := changedSince(&actions.Undo{}, o, reversed); (unproven != nil) != mayBeTheSame || (changed != nil) == mayBeTheSame {
+			t.Errorf("%s: changed %q, unproven %q", kept, changed, unproven)
+		}
+	}
 }
