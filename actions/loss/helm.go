@@ -11,78 +11,94 @@ import (
 	"fathom/internal/impact"
 )
 
-// Helm is what a change of a release destroys beyond the objects themselves.
+// Helm is what one command of Helm does to the objects of a release.
 type Helm struct {
-	Lines    []string // untrusted text
-	Versions []actions.Versions
-	survey   *Survey
-	claims   []actions.Target
-
-	reconcilers []string
-	notes       impact.Notes
-	mustName    bool
+	// Changes have the object's manifest in the current revision as Recorded, if there is one.
+	Changes []Change
+	// Unread are those that it writes or deletes, and that could not be read. Any object may hold a value that no revision has.
+	Unread []Unread
+	// Current are the objects of the current revision: the live ones, or else their manifests.
+	Current []*unstructured.Unstructured
 }
 
-// Claims returns the volume claims that go, although they are not in the manifests.
-func (l *Helm) Claims() []actions.Target { return l.claims }
+// Unread is an object, and why it could not be read.
+type Unread struct {
+	Target actions.Target
+	Err    error
+}
 
-// Check checks all that one command of Helm writes and deletes. Each change has the object's manifest in the current revision
-// as Recorded, if there is one.
-func (l *Helm) Check(ctx context.Context, c *cluster.Cluster, changes ...Change) {
-	l.survey = NewSurvey(c)
-	for i, change := range changes {
-		l.survey.Expect(i, change)
+// Check is the safety check of all changes together, as the loss of the release.
+func (h Helm) Check(ctx context.Context, c *cluster.Cluster) actions.Loss {
+	return together(func(ctx context.Context, s *Survey, _ actions.LossQuery) []actions.Loss {
+		return []actions.Loss{h.checkWith(ctx, s)}
+	})(ctx, c, actions.LossQuery{})[0]
+}
+
+func (h Helm) checkWith(ctx context.Context, s *Survey) actions.Loss {
+	for i, change := range h.Changes {
+		s.Expect(i, change)
 	}
 
-	all := make([]checkedChange, len(changes))
-	actions.AtOnce(changes, func(i int, change Change) {
+	all := make([]checkedChange, len(h.Changes))
+	actions.AtOnce(h.Changes, func(i int, change Change) {
 		change.Kept = true
-		all[i] = l.survey.checkAt(ctx, i, change)
-		all[i].add(l.survey.checkDrift(ctx, change))
+		all[i] = s.checkAt(ctx, i, change)
+
+		drift := s.checkDrift(ctx, change)
+		all[i].add(drift)
+		all[i].facts = slices.Concat(factsOfObject(change), all[i].facts, drift.facts)
 	})
+	for _, unread := range h.Unread {
+		all = append(all, checkedChange{place: len(all), target: unread.Target, err: unread.Err, facts: Result{}.LossFacts(unread.Target, unread.Err)})
+	}
 
+	loss := summarize(actions.Target{Resource: "files"}, all, nil) // as for files, each line names its object
+	loss.Notes = append(h.describeReconcilers(), loss.Notes...)
+
+	// Each object that is in doubt is named, and not only the first.
+	loss.Unread = nil
 	for _, checked := range all {
-		l.note(checked.target, checked.Result, checked.err)
-		l.Versions = append(l.Versions, checked.versions...)
+		if checked.err != nil {
+			doubt := actions.Unchecked(actions.DescribeUnread(checked.err), checked.err)
+			doubt.Level, doubt.Of = impact.Loss, []impact.Object{checked.target.Object()}
+			loss.Notes, loss.MustName = append(loss.Notes, doubt), true
+		}
 	}
+
+	return loss
 }
 
-// NoteUnread records that an object could not be read. Any object may hold a value that no revision has.
-func (l *Helm) NoteUnread(t actions.Target, err error) { l.note(t, Result{}, err) }
+// factsOfObject identifies what is written. Helm goes by names, so no precondition protects an object that has replaced another.
+func factsOfObject(c Change) actions.Facts {
+	fact := actions.Fact{Of: c.Target.Object()}
 
-// NoteReconciler records the GitOps controller that an object of the release names, in its manifest or in the cluster.
-func (l *Helm) NoteReconciler(o *unstructured.Unstructured) {
-	if by, ok := findReconciler(o); ok && !slices.Contains(l.reconcilers, by.name) {
-		l.reconcilers = append(l.reconcilers, by.name)
+	switch c.operation() {
+	case creation:
+		fact.Part, fact.Text = "created", c.Target.String()+" would be created too."
+	case update:
+		fact.Part, fact.Text = "updated", c.Target.String()+" would be changed too."
+	default:
+		fact.Part, fact.Text = "deleted", c.Target.String()+" would be deleted too."
 	}
+	if c.Before != nil {
+		fact.Version = string(c.Before.GetUID())
+	}
+
+	return actions.Facts{fact}
 }
 
-// MustName reports whether the name of the release has to be typed.
-func (l *Helm) MustName() bool { return len(l.Lines) > 0 || l.mustName }
+// describeReconcilers finds who reverts a change of the release. Flux marks the manifests, and Argo CD only the live objects.
+func (h Helm) describeReconcilers() (notes impact.Notes) {
+	var named []string
 
-// Impact returns all that the checks have found. Call it after the last.
-func (l *Helm) Impact(ctx context.Context) impact.Impact {
-	found := impact.Impact{Notes: impact.Loss.Each(l.Lines...)}
-	for _, name := range l.reconcilers {
-		found.Notes = append(found.Notes, impact.Warning.Says("Managed by "+name+", which may revert this: suspend it first, or change its source instead."))
+	for _, o := range h.Current {
+		if by, ok := findReconciler(o); ok && !slices.Contains(named, by.name) {
+			named = append(named, by.name)
+			notes = append(notes, impact.Warning.Says("Managed by "+by.name+", which may revert this: suspend it first, or change its source instead."))
+		}
 	}
 
-	found.Notes = append(found.Notes, l.notes...)
-	if l.survey != nil {
-		found.Add(l.survey.Workloads(ctx))
-	}
-	return found
-}
-
-func (l *Helm) note(t actions.Target, result Result, err error) {
-	if err != nil {
-		result.Lost = append(result.Lost, actions.DescribeUnread(err))
-	}
-
-	l.Lines = append(l.Lines, actions.Headed(t, result.Lost)...)
-	l.claims = append(l.claims, result.Claims...)
-	l.notes = append(l.notes, result.Notes.About(t.Object())...)
-	l.mustName = l.mustName || result.DeletesEmptyClaims
+	return notes
 }
 
 // HoldsData reports whether a change of such a manifest can destroy data, so that it matters if the object is unreadable.

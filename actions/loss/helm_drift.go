@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/structured-merge-diff/v6/fieldpath"
 	"sigs.k8s.io/structured-merge-diff/v6/value"
 
+	"fathom/actions"
 	"fathom/internal/figure"
 	"fathom/internal/manifests"
 )
@@ -36,6 +37,7 @@ func (s *Survey) checkDrift(ctx context.Context, c Change) Result {
 
 	recorded := manifests.WithDefaults(c.Recorded)
 	overwritten, managers := sets.New[string](), sets.New[string]()
+	result := describeRestored(c, recorded)
 
 	for _, set := range fieldsSetByOthers(c.Before) {
 		live := valueAt(c.Before, set.path)
@@ -44,11 +46,14 @@ func (s *Survey) checkDrift(ctx context.Context, c Change) Result {
 			continue
 		}
 
-		overwritten.Insert(fieldName(set.path))
+		field := fieldName(set.path)
+		overwritten.Insert(field)
 		managers.Insert(set.manager)
+
+		text := fmt.Sprintf("Another client modified %s of %s.", field, c.Target)
+		result.facts = append(result.facts, actions.Fact{Of: c.Target.Object(), Part: "manual " + field, Version: actions.VersionOf(live.Unstructured()), Text: text})
 	}
 
-	result := describeRestored(c, recorded)
 	if len(overwritten) > 0 {
 		result.add(lostValues(describeOverwritten(c, sets.List(overwritten), sets.List(managers.Delete("")))))
 	}

@@ -40,14 +40,21 @@ func (r Rollback) Predict(o applier.Object, dryRun applier.Sender) Write {
 		return stored, err
 	})
 
-	switch {
-	case err != nil:
-		after := tool.Intend(o)
-		applier.GuessDefaults(o, after)
-		return Write{Before: manifests.WithDefaults(o.Live), After: manifests.WithDefaults(after), DryRunErr: err}
-	case outcome.After != stored: // the applier has simulated a further step
-		return Write{Before: manifests.WithDefaults(o.Live), After: outcome.After}
-	default:
-		return Write{Before: o.Live, After: stored}
+	write := Write{Before: o.Live, After: outcome.After, DryRunErr: err}
+	if err != nil {
+		write.After = tool.Intend(o)
+		applier.GuessDefaults(o, write.After)
 	}
+	if isSimulated := err != nil || outcome.After != stored; isSimulated {
+		write.Before, write.After = manifests.WithDefaults(write.Before), manifests.WithDefaults(write.After)
+	}
+
+	// Helm writes no status. The dry run may have seen a newer one than the read.
+	if write.Before != nil && write.Before.Object["status"] != nil {
+		write.After.Object["status"] = write.Before.Object["status"]
+	} else {
+		delete(write.After.Object, "status")
+	}
+
+	return write
 }

@@ -85,7 +85,9 @@ func (j *applierJudge) playRollback(t *testing.T, tool realTool, seed uint64) (i
 	t.Log(strings.Join(report.Lines(), "\n"))
 
 	outcome := question.Run("", "")[0]
-	if isWarned := strings.Contains(fmt.Sprint(report.Lines()), "may fail halfway"); isWarned != (outcome.Status != actions.Done) {
+	shown := fmt.Sprint(report.Lines())
+	isWarned := strings.Contains(shown, "may fail halfway") || tool.name == applier.Helm3 && strings.Contains(shown, "Helm before 4.2 fails")
+	if isWarned != (outcome.Status != actions.Done) {
 		t.Errorf("a failure was announced: %t, outcome: %s", isWarned, outcome.Message)
 	}
 	if outcome.Status != actions.Done {
@@ -145,7 +147,10 @@ func (j *applierJudge) askForRollback(t *testing.T, tool realTool, namespace str
 		t.Fatal("no confirmation opens")
 	}
 
-	for _, v := range ask.Versions {
+	preview, err := env.Runner.Preview(t.Context(), ask.Action, ask.Targets[0], "")
+	must(t, err)
+
+	for _, v := range preview.Versions {
 		predicted = append(predicted, forecast.Change{Of: views.ResourceOfTarget(v.Target), Before: v.Before, After: v.After})
 	}
 	return w.Catalog.Confirm(ask), predicted

@@ -1,24 +1,20 @@
 package helm
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	tea "charm.land/bubbletea/v2"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/actions"
 	execactions "fathom/actions/exec"
-	"fathom/actions/loss"
-	"fathom/actions/registry"
 	"fathom/analysis/helm"
 	"fathom/internal/impact"
-	"fathom/internal/memo"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
@@ -35,27 +31,26 @@ func helmChangeKeys() []views.Key {
 	}
 }
 
-// helmChange is a change of a release that is being prepared.
+// helmChange is a command of helm for a release. What it does to the cluster is found out anew each time; see [helmPlan].
 type helmChange struct {
 	env     *views.Env
 	row     *releaseRow // that was selected
 	history []*kinds.Meta
 	read    []*helm.Release // the revisions whose secrets helm may quote
 
-	action           func(execactions.Helm) actions.Action
-	command          string
-	args             []string // after the name of the release
-	flags            []string
-	says             impact.Notes
-	loss             loss.Helm
-	deleted, applied []actions.Target
-	isServerSide     bool
-	reads            memo.Map[string, *unstructured.Unstructured] // by path
-	changes          []loss.Change
-	writes           []objectWrite
+	action  func(execactions.Helm) actions.Action
+	command string
+	args    []string // after the name of the release
+	flags   []string
+	intro   impact.Notes
+	// describe adds to a plan what the command does with each object.
+	describe func(context.Context, *helmPlan)
+
+	isServerSide atomic.Bool // until helm turns out to be Helm 3
+	latest       atomic.Pointer[helmPlan]
 }
 
-// changeRelease returns the function of a key that finds out what a change does, and then asks.
+// changeRelease returns the function of a key that chooses a command, and then asks.
 func changeRelease(prepare func(*helmChange, context.Context) error) func(*releaseList) tea.Cmd {
 	return func(p *releaseList) tea.Cmd {
 		if why := p.Env.NoPrograms(); why != "" {
@@ -64,6 +59,7 @@ func changeRelease(prepare func(*helmChange, context.Context) error) func(*relea
 		return list.WithOne(p.Pane, func(r *releaseRow) tea.Cmd {
 			return p.Env.Go(views.Job{What: "reading a release", Awaited: r.release}, func(ctx context.Context) tea.Msg {
 				c := &helmChange{env: p.Env, row: r}
+				c.latest.Store(&helmPlan{helmChange: c})
 				var err error
 				if c.history, err = c.unchanged(ctx); err == nil {
 					err = prepare(c, ctx)
@@ -71,7 +67,7 @@ func changeRelease(prepare func(*helmChange, context.Context) error) func(*relea
 				if err != nil {
 					return views.Failed(err)
 				}
-				return c.ask(ctx)
+				return c.ask()
 			})
 		})
 	}
@@ -81,7 +77,7 @@ func changeRelease(prepare func(*helmChange, context.Context) error) func(*relea
 func (c *helmChange) unchanged(ctx context.Context) (all []*kinds.Meta, err error) {
 	all, err = helm.History(ctx, c.env.Hub, c.row.in, c.row.Namespace, c.row.release)
 	if err == nil && (!slices.ContainsFunc(all, func(m *kinds.Meta) bool { return m.UID == c.row.UID }) || helm.Revision(all[0]) != c.row.newest) {
-		err = fmt.Errorf("release %s has changed since you selected it, so helm was not run", c.row.release)
+		err = &actions.ConflictError{Reason: fmt.Sprintf("release %s has changed since you selected it, so helm was not run", c.row.release)}
 	}
 	return all, err
 }
@@ -119,18 +115,18 @@ func (c *helmChange) rollBack(ctx context.Context) error {
 			continue
 		}
 		c.action, c.command, c.args = execactions.Helm.RollBack, "rollback", []string{strconv.Itoa(helm.Revision(m))}
-		c.says = impact.Plan.Each(fmt.Sprintf("Rolls back from revision %d to %s, creating a new revision.", c.row.newest, c.args[0]))
+		c.intro = impact.Plan.Each(fmt.Sprintf("Rolls back from revision %d to %s, creating a new revision.", c.row.newest, c.args[0]))
 		if reapplies {
-			c.says[0].Text = "Applies revision " + c.args[0] + " again, creating a new revision."
+			c.intro[0].Text = "Applies revision " + c.args[0] + " again, creating a new revision."
 		} else if !helm.Worked(m, to) {
-			c.says = append(c.says, impact.Warning.Says("Revision "+c.args[0]+" was never deployed successfully."))
+			c.intro = append(c.intro, impact.Warning.Says("Revision "+c.args[0]+" was never deployed successfully."))
 		}
 		c.flags = []string{"--history-max", "0"} // or Helm deletes all but ten revisions
-		if c.isServerSide = to.ApplyMethod == "ssa"; c.isServerSide {
-			c.flags = append(c.flags, forceConflicts)
+		c.isServerSide.Store(to.ApplyMethod == "ssa")
+		c.describe = func(ctx context.Context, p *helmPlan) {
+			p.replace(ctx, p.objects(now.Manifest), p.objects(to.Manifest))
+			p.hooks(ctx, to, "rollback")
 		}
-		c.replace(ctx, c.objects(now.Manifest), c.objects(to.Manifest))
-		c.hooks(ctx, to, "rollback")
 		return nil
 	}
 	return fmt.Errorf("release %s has no earlier deployed revision: uninstall it, or select a revision in its history", c.row.release)
@@ -141,90 +137,70 @@ func (c *helmChange) uninstall(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.action, c.command, c.says = execactions.Helm.Uninstall, "uninstall", impact.Loss.Each("The release history will be deleted. This cannot be undone.")
+	c.action, c.command, c.intro = execactions.Helm.Uninstall, "uninstall", impact.Loss.Each("The release history will be deleted. This cannot be undone.")
 	if c.history[0].Labels.Get("status") == "uninstalled" {
-		c.says = append(c.says, impact.Info.Says("The release is already uninstalled, so no objects will be deleted."))
+		c.intro = append(c.intro, impact.Info.Says("The release is already uninstalled, so no objects will be deleted."))
+		c.describe = func(context.Context, *helmPlan) {}
 		return nil
 	}
-	all := c.objects(now.Manifest)
-	c.noteReconcilers(ctx, all)
-	c.remove(ctx, "Also deletes: ", slices.DeleteFunc(slices.Clone(all), func(o chartObject) bool { return o.Kept }))
-	c.name(impact.Info, "Kept (helm.sh/resource-policy): ", slices.DeleteFunc(all, func(o chartObject) bool {
-		return !o.Kept || slices.ContainsFunc(c.deleted, func(t actions.Target) bool { return t.Kind == "Namespace" && t.Name == o.Namespace })
-	}))
-	c.hooks(ctx, now, "delete")
+	c.describe = func(ctx context.Context, p *helmPlan) {
+		p.removeAll(ctx, p.objects(now.Manifest))
+		p.hooks(ctx, now, "delete")
+	}
 	return nil
+}
+
+// ask returns the question.
+func (c *helmChange) ask() pane.ActMsg {
+	command := func(ctx context.Context) ([]string, error) {
+		_, err := c.unchanged(ctx)
+		return c.program().Argv, err
+	}
+
+	return pane.ActMsg{
+		Action:  c.action(execactions.Helm{Storage: c.row.in.GVR.Resource, Command: command, Examine: c.examine, Run: c.run}),
+		Targets: []actions.Target{{Kind: "Helm release", Resource: "releases", Namespace: c.row.Namespace, Name: c.row.release, UID: c.row.UID}},
+		Detail:  func(ctx context.Context, _ string) [][]draw.Span { return c.latest.Load().diff(ctx) },
+		Then: func(string, actions.Outcome) tea.Cmd {
+			applied := slices.Clone(c.latest.Load().applied)
+			return c.env.FollowRollouts(slices.DeleteFunc(applied, func(t actions.Target) bool { return !t.IsWorkload() })...)
+		},
+	}
 }
 
 // forceConflicts makes Helm 4 overwrite fields that somebody else has changed, as Helm 3 always does. Without it, it fails.
 const forceConflicts = "--force-conflicts"
 
-// ask returns the question, or why the user's rules do not allow the change. They apply to each object of the release.
-func (c *helmChange) ask(ctx context.Context) tea.Msg {
-	env, r := c.env, c.row
-	program := views.Program{Env: []string{"HELM_DRIVER=" + strings.ToLower(r.in.Kind)}, Context: env.Cluster.Identity().Context, Background: true, MustFinish: true}
-	program.Argv = slices.Concat([]string{"helm", c.command}, c.flags, []string{"--kube-context", program.Context, "--namespace", r.Namespace, "--", r.release}, c.args)
-	c.loss.Check(ctx, env.Cluster, c.changes...)
-	c.deleted = append(c.deleted, c.loss.Claims()...)
-	checked := c.loss.Impact(ctx)
-	says := slices.Concat(checked.Notes, c.says, impact.Routine.Each("helm keeps running if you quit fathom or lose the terminal."))
-	var a actions.Action
-	remove, _ := registry.Lookup("objects.delete")
-	forbidden := func() string {
-		return cmp.Or(env.Runner.Forbidden(remove, c.deleted...), env.Runner.Forbidden(a, slices.Concat(c.deleted, c.applied)...))
+func (c *helmChange) program() views.Program {
+	flags := slices.Clone(c.flags)
+	if c.isServerSide.Load() {
+		flags = append(flags, forceConflicts)
 	}
-	a = c.action(execactions.Helm{Storage: r.in.GVR.Resource, Says: says, Destroys: c.loss.MustName(), Argv: program.Argv, Run: func(ctx context.Context) error {
-		if why := forbidden(); why != "" {
-			return errors.New(why)
-		}
-		if _, err := c.unchanged(ctx); err != nil {
-			return err
-		}
-		if err := c.recheck(ctx); err != nil {
-			return err
-		}
-		out, err := env.Start(ctx, program)
-		if err != nil && strings.Contains(out, "unknown flag: "+forceConflicts) { // Helm 3, which has done nothing yet
-			program.Argv = slices.DeleteFunc(slices.Clone(program.Argv), func(s string) bool { return s == forceConflicts })
-			out, err = env.Start(ctx, program)
-		}
-		if _, isRunning := errors.AsType[*actions.StillRunningError](err); isRunning {
-			return fmt.Errorf("%w. Check the result with: helm history --namespace %s %s", err, r.Namespace, r.release)
-		}
-		return helm.Failure(ctx, out, err, c.read...)
-	}})
-	if why := forbidden(); why != "" {
-		return views.Toast(why, true)()
-	}
-	if env.Runner.MustName(remove, c.deleted...)+env.Runner.MustName(a, slices.Concat(c.deleted, c.applied)...) != "" {
-		a.Risk = actions.Critical
-	}
-	follow := func(string, actions.Outcome) tea.Cmd {
-		return env.FollowRollouts(slices.DeleteFunc(slices.Clone(c.applied), func(t actions.Target) bool { return !t.IsWorkload() })...)
-	}
-	return pane.ActMsg{Action: a, Targets: []actions.Target{c.release()}, Then: follow, Versions: c.loss.Versions, Workloads: checked.Workloads,
-		Detail: func(ctx context.Context, _ string) [][]draw.Span { return c.diff(ctx) }}
+
+	p := views.Program{Env: []string{"HELM_DRIVER=" + strings.ToLower(c.row.in.Kind)}, Context: c.env.Cluster.Identity().Context, Background: true, MustFinish: true}
+	p.Argv = slices.Concat([]string{"helm", c.command}, flags, []string{"--kube-context", p.Context, "--namespace", c.row.Namespace, "--", c.row.release}, c.args)
+
+	return p
 }
 
-func (c *helmChange) release() actions.Target {
-	return actions.Target{Kind: "Helm release", Resource: "releases", Namespace: c.row.Namespace, Name: c.row.release, UID: c.row.UID}
-}
-
-// recheck stops a rollback that would by now destroy data that its confirmation did not name.
-func (c *helmChange) recheck(ctx context.Context) error {
-	if c.command != "rollback" {
-		return nil
-	}
-
-	again := &helmChange{env: c.env, row: c.row, history: c.history}
-	if err := again.rollBack(ctx); err != nil {
+// run starts helm, after the runner has compared the facts.
+func (c *helmChange) run(ctx context.Context, r actions.Request) error {
+	if _, err := c.unchanged(ctx); err != nil {
 		return err
 	}
 
-	again.loss.Check(ctx, c.env.Cluster, again.changes...)
-	unnamed := slices.DeleteFunc(again.loss.Lines, func(line string) bool { return slices.Contains(c.loss.Lines, line) })
-	if len(unnamed) == 0 {
-		return nil
+	out, err := c.env.Start(ctx, c.program())
+
+	// That is Helm 3, which has done nothing yet. Its three-way merge overwrites other fields than server-side apply.
+	if err != nil && strings.Contains(out, "unknown flag: "+forceConflicts) && c.isServerSide.Swap(false) {
+		if err := r.Check(c.examine(ctx).Facts); err != nil {
+			return err
+		}
+		out, err = c.env.Start(ctx, c.program())
 	}
-	return &actions.ConflictError{Reason: "The effect has changed since the confirmation, so nothing was sent. " + strings.Join(unnamed, " ")}
+
+	if _, isRunning := errors.AsType[*actions.StillRunningError](err); isRunning {
+		return fmt.Errorf("%w. Check the result with: helm history --namespace %s %s", err, c.row.Namespace, c.row.release)
+	}
+	return helm.Failure(ctx, out, err, c.read...)
 }

@@ -21,7 +21,7 @@ import (
 const maxDiffLines = 20_000
 
 // diff compares the live objects with what a rollback makes of them. Those that it creates come last.
-func (c *helmChange) diff(ctx context.Context) (lines [][]draw.Span) {
+func (c *helmPlan) diff(ctx context.Context) (lines [][]draw.Span) {
 	var updates, creations, unchanged []objectWrite
 	for _, w := range c.writes {
 		switch {
@@ -45,7 +45,7 @@ func (c *helmChange) diff(ctx context.Context) (lines [][]draw.Span) {
 	for _, w := range slices.Concat(changed, unchanged) {
 		versions = append(versions, shownFields(w.Before), shownFields(w.After))
 	}
-	for _, change := range c.changes {
+	for _, change := range c.loss.Changes {
 		if change.After == nil {
 			versions = append(versions, shownFields(change.Before))
 		}

@@ -121,6 +121,11 @@ func openReleasesOn(t *testing.T, srv *testapi.Server, o *testorigin.Origin, mor
 	return &testenv.Walker{T: t, Catalog: views.NewCatalog(env, []views.View{View(), ReleaseDiffView()}, "shop")}, started
 }
 
+// askFor returns the question that a key opens.
+func askFor(w *testenv.Walker, key keymap.Intent) pane.Question {
+	return w.Catalog.Confirm(testviews.CarryOut(w.Catalog.Do(w.Pane, key)).(pane.ActMsg))
+}
+
 // d compares a revision with the last one before it, however many are missing. A secret that has changed is marked, and not shown.
 func TestHelmDiff(t *testing.T) {
 	o := testorigin.New()
@@ -178,9 +183,8 @@ func TestRulesForTheObjectsOfARelease(t *testing.T) {
 		w, _ := openReleases(t, o, func(env *views.Env) { env.Runner.Restrict(actions.Restrictions{Rules: rules}) })
 		w.Command("helm", "deployed")
 		for _, key := range []keymap.Intent{"helm.rollback", "helm.uninstall"} {
-			msg := testviews.CarryOut(w.Catalog.Do(w.Pane, key))
-			if toast, refused := msg.(pane.ToastMsg); refused != denied || refused && !strings.Contains(toast.Text.String(), "no way") {
-				t.Errorf("%s with %+v: %+v", key, rule, msg)
+			if why := askFor(w, key).Prepare("").Denied; (why != "") != denied || denied && !strings.Contains(why, "no way") {
+				t.Errorf("%s with %+v: %q", key, rule, why)
 			}
 		}
 	}
@@ -194,9 +198,8 @@ func TestRulesForKeptObjects(t *testing.T) {
 	rule := settings.Rule{In: []settings.Text{{Value: "prod"}}, Deny: true, Because: settings.Text{Value: "no way"}}
 	w, _ := openReleases(t, o, func(env *views.Env) { env.Runner.Restrict(actions.Restrictions{Rules: []settings.Rule{rule}}) })
 	w.Command("helm", "deployed")
-	msg := testviews.CarryOut(w.Catalog.Do(w.Pane, "helm.rollback"))
-	if toast, refused := msg.(pane.ToastMsg); !refused || !strings.Contains(toast.Text.String(), "no way") {
-		t.Errorf("%+v", msg)
+	if why := askFor(w, "helm.rollback").Prepare("").Denied; !strings.Contains(why, "no way") {
+		t.Errorf("%q", why)
 	}
 }
 
@@ -221,11 +224,10 @@ func TestHelmNamesWhatIsLost(t *testing.T) {
 		"helm.uninstall": {"Also deletes: ConfigMap prod/listed, ConfigMap typed, PersistentVolumeClaim data.", "(helm.sh/resource-policy): ConfigMap stays.", "Data may be lost"},
 		"helm.rollback":  {"(not in the target revision): ConfigMap typed, PersistentVolumeClaim data.", "Data may be lost", "delete other objects: Job migrate.", "--force-conflicts"},
 	} {
-		a := testviews.CarryOut(w.Catalog.Do(w.Pane, key)).(pane.ActMsg).Action
-		lines, err := a.Preview(t.Context(), nil, actions.Target{}, "")
+		p := askFor(w, key).Prepare("")
 		for _, want := range all {
-			if got := strings.Join(lines.Lines(), "\n"); err != nil || a.Risk != actions.Critical || !strings.Contains(got, want) {
-				t.Errorf("%s: risk %d, %v, want %q in\n%s", key, a.Risk, err, want, got)
+			if got := strings.Join(p.Report.Lines(), "\n"); p.Denied != "" || !p.ByName || !strings.Contains(got, want) {
+				t.Errorf("%s: by name: %t, denied: %q, want %q in\n%s", key, p.ByName, p.Denied, want, got)
 			}
 		}
 	}
@@ -276,12 +278,13 @@ func TestHelmNamesFlux(t *testing.T) {
 	w, _ := openReleases(t, o)
 	w.Command("helm", "deployed")
 
-	for key, risk := range map[keymap.Intent]actions.Risk{"helm.rollback": actions.Reversible, "helm.uninstall": actions.Critical} {
-		a := testviews.CarryOut(w.Catalog.Do(w.Pane, key)).(pane.ActMsg).Action
-		lines, err := a.Preview(t.Context(), nil, actions.Target{}, "")
+	for key, byName := range map[keymap.Intent]bool{"helm.rollback": false, "helm.uninstall": true} {
+		q := askFor(w, key)
+		p := q.Prepare("")
+		isByName := p.ByName || q.Action.Risk == actions.Critical
 
-		if got := strings.Join(lines.Lines(), "\n"); err != nil || a.Risk != risk || strings.Count(got, "Flux (HelmRelease web)") != 1 {
-			t.Errorf("%s: risk %d, %v:\n%s", key, a.Risk, err, got)
+		if got := strings.Join(p.Report.Lines(), "\n"); p.Denied != "" || isByName != byName || strings.Count(got, "Flux (HelmRelease web)") != 1 {
+			t.Errorf("%s: by name: %t, denied: %q:\n%s", key, isByName, p.Denied, got)
 		}
 	}
 }
@@ -300,18 +303,25 @@ func TestRollbackOverRotatedSecret(t *testing.T) {
 		setPassword("second")
 		w, started := openReleases(t, o)
 		w.Command("helm", "deployed")
-		ask := func() pane.ActMsg { return testviews.CarryOut(w.Catalog.Do(w.Pane, "helm.rollback")).(pane.ActMsg) }
 
-		harmless := ask()
+		harmless := askFor(w, "helm.rollback")
+		byName := harmless.Prepare("").ByName
 		setPassword("rotated")
-		out := w.Catalog.Confirm(harmless).Run("", "")[0]
-		if harmless.Action.Risk == actions.Critical || len(started) > 0 || !strings.Contains(fmt.Sprint(out.Message), "content of pw will be lost") {
-			t.Errorf("%s, rotated during the confirmation: risk %d, %+v", name, harmless.Action.Risk, out)
+		if left, why := actions.AskAgain(harmless.Run("", "")); byName || len(started) > 0 || len(left) != 1 {
+			t.Errorf("%s, rotated during the confirmation: by name: %t, asks again: %q", name, byName, why)
 		}
 
-		announced := ask()
-		if out := w.Catalog.Confirm(announced).Run("", "")[0]; announced.Action.Risk != actions.Critical || out.Status != actions.Done {
-			t.Errorf("%s, rotated before: risk %d, %+v", name, announced.Action.Risk, out)
+		announced := askFor(w, "helm.rollback")
+		p := announced.Prepare("")
+		byName = p.ByName && strings.Contains(fmt.Sprint(p.Report.Lines()), "content of pw will be lost")
+		setPassword("changed") // its mask stays the same
+		if left, _ := actions.AskAgain(announced.Run("", "")); !byName || len(started) > 0 || len(left) != 1 {
+			t.Errorf("%s, rotated before and during the confirmation: by name: %t, started: %d", name, byName, len(started))
+		}
+
+		announced.Prepare("")
+		if out := announced.Run("", "")[0]; out.Status != actions.Done {
+			t.Errorf("%s, rotated before: %+v", name, out)
 		}
 	}
 }

@@ -30,7 +30,7 @@ func (o chartObject) is(t actions.Target) bool {
 }
 
 // objects returns the objects in manifests.
-func (c *helmChange) objects(manifests string) (all []chartObject) {
+func (c *helmPlan) objects(manifests string) (all []chartObject) {
 	found, invalid := helm.Objects(manifests)
 	for range invalid {
 		c.says = append(c.says, impact.Unchecked.Says("A manifest is not valid YAML, so its objects cannot be listed."))
@@ -43,7 +43,7 @@ func (c *helmChange) objects(manifests string) (all []chartObject) {
 	return all
 }
 
-func (c *helmChange) target(o *unstructured.Unstructured) actions.Target {
+func (c *helmPlan) target(o *unstructured.Unstructured) actions.Target {
 	gvk := o.GroupVersionKind()
 	guess, _ := meta.UnsafeGuessKindToResource(gvk)
 	t := actions.Target{Kind: gvk.Kind, Group: gvk.Group, Version: gvk.Version, Resource: guess.Resource, Namespace: cmp.Or(o.GetNamespace(), c.row.Namespace), Name: o.GetName()}
@@ -56,7 +56,7 @@ func (c *helmChange) target(o *unstructured.Unstructured) actions.Target {
 }
 
 // live reads an object once for the whole change. It returns nil if there is none.
-func (c *helmChange) live(ctx context.Context, t actions.Target) (*unstructured.Unstructured, error) {
+func (c *helmPlan) live(ctx context.Context, t actions.Target) (*unstructured.Unstructured, error) {
 	return c.reads.Get(path.Join(t.Path("")...), func() (*unstructured.Unstructured, error) {
 		o, err := c.env.Hub.Object(ctx, resourceOf(t), t.Namespace, t.Name)
 		if apierrors.IsNotFound(err) {
@@ -70,13 +70,13 @@ func resourceOf(t actions.Target) schema.GroupVersionResource {
 	return schema.GroupVersionResource{Group: t.Group, Version: t.Version, Resource: t.Resource}
 }
 
-// readAll reads objects in parallel, for [helmChange.live] to return.
-func (c *helmChange) readAll(ctx context.Context, objects []chartObject) {
+// readAll reads objects in parallel, for [helmPlan.live] to return.
+func (c *helmPlan) readAll(ctx context.Context, objects []chartObject) {
 	actions.AtOnce(objects, func(_ int, o chartObject) { _, _ = c.live(ctx, o.Target) })
 }
 
 // remove notes that Helm deletes objects. begin begins the line that names them.
-func (c *helmChange) remove(ctx context.Context, begin string, objects []chartObject) {
+func (c *helmPlan) remove(ctx context.Context, begin string, objects []chartObject) {
 	c.name(impact.Warning, begin, objects)
 
 	for _, o := range objects {
@@ -84,26 +84,35 @@ func (c *helmChange) remove(ctx context.Context, begin string, objects []chartOb
 
 		switch live, err := c.live(ctx, o.Target); {
 		case err != nil:
-			c.loss.NoteUnread(o.Target, err)
+			c.loss.Unread = append(c.loss.Unread, loss.Unread{Target: o.Target, Err: err})
 		case live != nil:
-			c.changes = append(c.changes, loss.Change{Target: o.Target, Before: live, Recorded: o.Manifest})
+			c.loss.Changes = append(c.loss.Changes, loss.Change{Target: o.Target, Before: live, Recorded: o.Manifest})
 		}
 	}
 }
 
-// noteReconcilers finds who reverts a change of the release. Flux marks the manifests, and Argo CD only the live objects.
-func (c *helmChange) noteReconcilers(ctx context.Context, current []chartObject) {
+// removeAll notes what an uninstall does with the objects of the newest revision.
+func (c *helmPlan) removeAll(ctx context.Context, all []chartObject) {
+	c.readCurrent(ctx, all)
+	c.remove(ctx, "Also deletes: ", slices.DeleteFunc(slices.Clone(all), func(o chartObject) bool { return o.Kept }))
+	c.name(impact.Info, "Kept (helm.sh/resource-policy): ", slices.DeleteFunc(all, func(o chartObject) bool {
+		return !o.Kept || slices.ContainsFunc(c.deleted, func(t actions.Target) bool { return t.Kind == "Namespace" && t.Name == o.Namespace })
+	}))
+}
+
+// readCurrent reads the objects of the newest revision.
+func (c *helmPlan) readCurrent(ctx context.Context, current []chartObject) {
 	c.readAll(ctx, current)
 
 	for _, o := range current {
 		live, _ := c.live(ctx, o.Target) // what changes the object reports a failure
-		c.loss.NoteReconciler(cmp.Or(live, o.Manifest))
+		c.loss.Current = append(c.loss.Current, cmp.Or(live, o.Manifest))
 	}
 }
 
 // replace notes what Helm does to get from the objects of one revision to those of another (pkg/kube/client.go).
-func (c *helmChange) replace(ctx context.Context, now, to []chartObject) {
-	c.noteReconcilers(ctx, now)
+func (c *helmPlan) replace(ctx context.Context, now, to []chartObject) {
+	c.readCurrent(ctx, now)
 	c.write(ctx, now, to)
 
 	var gone, kept []chartObject
@@ -124,19 +133,21 @@ func (c *helmChange) replace(ctx context.Context, now, to []chartObject) {
 }
 
 // hooks notes the hooks that run before and after an event. Helm deletes an object that is in the way of one (pkg/action/hooks.go).
-func (c *helmChange) hooks(ctx context.Context, r *helm.Release, event string) {
+func (c *helmPlan) hooks(ctx context.Context, r *helm.Release, event string) {
 	var all, replaced []chartObject
 	for _, h := range r.Hooks {
 		if slices.Contains(h.Events, "pre-"+event) || slices.Contains(h.Events, "post-"+event) {
 			all = append(all, c.objects(h.Manifest)...)
 		}
 	}
+
+	c.readAll(ctx, all)
 	for _, o := range all {
 		c.applied = append(c.applied, o.Target)
-		if o.Kind == "Job" || o.Kind == "Pod" || o.Kind == "CustomResourceDefinition" { // what is left of the last run, or never deleted
-			continue
-		}
-		if live, err := c.live(ctx, o.Target); live != nil || err != nil {
+
+		live, err := c.live(ctx, o.Target)
+		isLeftOver := live != nil && hasFinished(live)
+		if (live != nil || err != nil) && !isLeftOver && o.Kind != "CustomResourceDefinition" { // Helm never deletes that
 			replaced = append(replaced, o)
 		}
 	}
@@ -144,8 +155,16 @@ func (c *helmChange) hooks(ctx context.Context, r *helm.Release, event string) {
 	c.remove(ctx, "Deletes and recreates hook resources: ", replaced)
 }
 
+// hasFinished reports whether an object is a Job or a pod that no longer runs.
+func hasFinished(o *unstructured.Unstructured) bool {
+	active, _, _ := unstructured.NestedInt64(o.Object, "status", "active")
+	phase, _, _ := unstructured.NestedString(o.Object, "status", "phase")
+
+	return o.GetKind() == "Job" && active == 0 || o.GetKind() == "Pod" && (phase == "Succeeded" || phase == "Failed")
+}
+
 // name adds a line with objects to the question, if there are any.
-func (c *helmChange) name(level impact.Level, begin string, objects []chartObject) {
+func (c *helmPlan) name(level impact.Level, begin string, objects []chartObject) {
 	var names []string
 	for _, o := range objects {
 		if o.Namespace == c.row.Namespace {

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -31,8 +32,6 @@ import (
 	"fathom/internal/testutil/testapi"
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
-	"fathom/internal/testutil/testviews"
-	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers/kinds"
@@ -62,7 +61,7 @@ func readRollbackCases(t *testing.T) (all map[string]rollbackCase) {
 func TestRollbackConfirmation(t *testing.T) {
 	for name, c := range readRollbackCases(t) {
 		t.Run(name, func(t *testing.T) {
-			prepared := installRelease(t, c).ask("helm.rollback").Prepare("")
+			prepared := askFor(installRelease(t, c).Walker, "helm.rollback").Prepare("")
 
 			var notes []string
 			for _, note := range prepared.Report.Notes {
@@ -72,6 +71,10 @@ func TestRollbackConfirmation(t *testing.T) {
 			}
 			if prepared.Denied != "" || !slices.EqualFunc(notes, c.Notes, strings.HasPrefix) {
 				t.Errorf("denied: %q, notes:\n%s\nwant:\n%s", prepared.Denied, strings.Join(notes, "\n"), strings.Join(c.Notes, "\n"))
+			}
+
+			if isLoss := prepared.Report.Worst() == impact.Loss; prepared.ByName != isLoss {
+				t.Errorf("the name is required: %t", prepared.ByName)
 			}
 
 			whole, changed := textOfDiff(prepared)
@@ -107,13 +110,14 @@ type installedRelease struct {
 	origin  *testorigin.Origin
 	started chan views.Program
 
-	isRejecting bool
+	isRejecting atomic.Bool
 	mu          sync.Mutex
 	live        map[string]*unstructured.Unstructured // by path
 }
 
 func installRelease(t *testing.T, c rollbackCase, more ...func(*views.Env)) *installedRelease {
-	r := &installedRelease{origin: testorigin.New(), isRejecting: c.Rejected, live: map[string]*unstructured.Unstructured{}}
+	r := &installedRelease{origin: testorigin.New(), live: map[string]*unstructured.Unstructured{}}
+	r.isRejecting.Store(c.Rejected)
 
 	tool := applier.Named(applier.Helm4)
 	tool.Release = applier.Release{Namespace: "shop", Name: "web"}
@@ -156,10 +160,6 @@ func installRelease(t *testing.T, c rollbackCase, more ...func(*views.Env)) *ins
 	r.Command("helm", "deployed")
 
 	return r
-}
-
-func (r *installedRelease) ask(key keymap.Intent) pane.Question {
-	return r.Catalog.Confirm(testviews.CarryOut(r.Catalog.Do(r.Pane, key)).(pane.ActMsg))
 }
 
 func kindOf(o *unstructured.Unstructured) kinds.Resource {
@@ -246,7 +246,7 @@ func (r *installedRelease) dryRun(w http.ResponseWriter, request *http.Request) 
 	}
 
 	stored, err := applier.Simulate(write)
-	if r.isRejecting {
+	if r.isRejecting.Load() {
 		err = apierrors.NewInvalid(schema.GroupKind{}, "", field.ErrorList{field.Invalid(field.NewPath("spec", "selector"), "canary", "field is immutable")})
 	}
 

@@ -31,7 +31,7 @@ func (w objectWrite) changesObject() bool {
 }
 
 // write notes what Helm writes for the objects of the target revision.
-func (c *helmChange) write(ctx context.Context, now, to []chartObject) {
+func (c *helmPlan) write(ctx context.Context, now, to []chartObject) {
 	c.writes = make([]objectWrite, len(to))
 	actions.AtOnce(to, func(i int, o chartObject) { c.writes[i] = c.predict(ctx, o, now) })
 
@@ -41,15 +41,18 @@ func (c *helmChange) write(ctx context.Context, now, to []chartObject) {
 
 		switch {
 		case w.unread != nil:
-			c.loss.NoteUnread(w.Target, w.unread)
+			c.loss.Unread = append(c.loss.Unread, loss.Unread{Target: w.Target, Err: w.unread})
 		case w.DryRunErr != nil:
-			c.says = append(c.says, impact.Notes{describeDryRun(w.DryRunErr)}.About(w.Target.Object())...)
+			c.noteObstacle(w.Target, "dry run", describeDryRun(w.DryRunErr))
+		}
+		if w.Before != nil && w.recorded == nil {
+			c.noteObstacle(w.Target, "not recorded", impact.Warning.Says("Exists, but is not in the current revision. Helm before 4.2 fails on that halfway."))
 		}
 		if !w.changesObject() {
 			continue
 		}
 
-		c.changes = append(c.changes, loss.Change{Target: w.Target, Before: w.Before, After: w.After, Recorded: w.recorded})
+		c.loss.Changes = append(c.loss.Changes, loss.Change{Target: w.Target, Before: w.Before, After: w.After, Recorded: w.recorded})
 		switch {
 		case w.Before != nil || w.unread != nil:
 		case w.recorded != nil:
@@ -63,9 +66,16 @@ func (c *helmChange) write(ctx context.Context, now, to []chartObject) {
 	c.name(impact.Info, "Missing from the cluster, and will be created again: ", recreated)
 }
 
+// noteObstacle adds a note about why the rollback may not do what its diff shows.
+func (c *helmPlan) noteObstacle(t actions.Target, part string, note impact.Note) {
+	note.Of = []impact.Object{t.Object()}
+	c.says = append(c.says, note)
+	c.facts = append(c.facts, actions.Fact{Of: t.Object(), Part: part, Count: int(note.Level), Text: note.String()})
+}
+
 var errVersionNotServed = errors.New("the cluster no longer serves the API version in its manifest")
 
-func (c *helmChange) predict(ctx context.Context, o chartObject, now []chartObject) objectWrite {
+func (c *helmPlan) predict(ctx context.Context, o chartObject, now []chartObject) objectWrite {
 	w := objectWrite{chartObject: o}
 	if i := slices.IndexFunc(now, func(was chartObject) bool { return was.is(o.Target) }); i >= 0 {
 		w.recorded = now[i].Manifest
@@ -89,7 +99,7 @@ func (c *helmChange) predict(ctx context.Context, o chartObject, now []chartObje
 		dryRun = func(applier.Request) (*unstructured.Unstructured, error) { return nil, err }
 	}
 
-	rollback := helm.Rollback{Release: applier.Release{Namespace: c.row.Namespace, Name: c.row.release}, IsServerSide: c.isServerSide}
+	rollback := helm.Rollback{Release: applier.Release{Namespace: c.row.Namespace, Name: c.row.release}, IsServerSide: c.isServerSide.Load()}
 	w.Write = rollback.Predict(applier.Object{Manifest: o.Manifest, Live: live, Recorded: w.recorded}, dryRun)
 
 	return w
