@@ -51,7 +51,6 @@ func (c *Catalog) preview(ctx context.Context, a pane.ActMsg, input string, exam
 		return preparation{denied: d.Reason}
 	}
 
-	p.impact.Workloads = a.Workloads
 	mustName := c.env.Runner.MustName(a.Action, a.Targets...) // Preflight has read the short names that rules use
 	var reasons []string
 

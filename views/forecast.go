@@ -44,7 +44,7 @@ var placesPods = []string{"nodes.drain", "workloads.scale", "objects.scale", "wo
 
 // forecasterOf returns nil if there is nothing to forecast. checked is what is known without a forecast.
 func (e *Env) forecasterOf(a pane.ActMsg, versions []actions.Versions, checked impact.Impact) *pane.Forecaster {
-	e, versions = e.Present(), slices.Concat(a.Versions, versions)
+	e = e.Present()
 	if len(versions) == 0 || e.Hub == nil {
 		return nil
 	}

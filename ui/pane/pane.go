@@ -248,12 +248,8 @@ type ActMsg struct {
 	Across  bool    // it takes objects from wherever they are shown, and writes them to the API server
 	// Detail returns what the action changes, as lines to show unchanged. It may be nil.
 	Detail func(ctx context.Context, input string) [][]draw.Span
-	// Versions are what another program will write for the action, as far as that is known.
-	Versions []actions.Versions
 	// Notes are what the view knows about the change as a whole.
 	Notes impact.Notes
-	// Workloads is what the Versions do to pods.
-	Workloads []impact.Workload
 	// Checklist lets the user select among the action's objects. It may be nil.
 	Checklist actions.Checklist
 	// Dialog lets the view that sends the message change the dialog's question. It may be nil.
