@@ -19,8 +19,8 @@ import (
 // change's position in the confirmation.
 type Writes func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string, check func(place int, change Change)) error
 
-// many is how many targets in a namespace make it crowded.
-const many = 16
+// A namespace is crowded if it has more than a few of many targets. Fewer targets than many are read in one round trip anyway.
+const few, many = 2, 16
 
 // together turns a check of all targets with one survey into a [actions.LossCheck].
 func together(check func(context.Context, *Survey, actions.LossQuery) []actions.Loss) actions.LossCheck {
@@ -52,7 +52,7 @@ func surveyFor(c *cluster.Cluster, query actions.LossQuery) *Survey {
 	marked := map[string]int{} // by namespace
 	for _, t := range query.Targets {
 		marked[t.Namespace]++
-		if t.Namespace != "" && marked[t.Namespace] > many {
+		if t.Namespace != "" && marked[t.Namespace] > few && len(query.Targets) > many {
 			s.crowded.Insert(t.Namespace)
 		}
 	}

@@ -197,7 +197,7 @@ func (s *Survey) countReady(ctx context.Context, workload ownership.Ref, t *toll
 		return 0, nil
 	case t.own != nil:
 		return fromStatus(t.own), nil
-	case k.runsPods():
+	case k.runsPods() && !s.crowded.Has(workload.Namespace): // otherwise its pods have been listed
 		if o, err := actions.GetObject(ctx, s.Cluster, k.target(workload.Namespace, workload.Name), ""); err == nil {
 			return fromStatus(o), nil
 		}

@@ -15,17 +15,28 @@ import (
 
 // TestProofMarked times the confirmations for 100 marked objects on the distant profile, from the last key to the prompt.
 func TestProofMarked(t *testing.T) {
+	c := testcluster.Start(t, "--members", "1")
+
+	for _, namespaces := range []int{1, 10} {
+		t.Run(fmt.Sprint(namespaces, " namespaces"), func(t *testing.T) { timeMarked(t, c, namespaces) })
+	}
+}
+
+func timeMarked(t *testing.T, c *testcluster.Cluster, namespaces int) {
 	const marked, limit = 100, 5 * time.Second
 
-	c := testcluster.Start(t, "--members", "1")
-	c.Kubectl(t, "create", "namespace", "marked")
+	var names []string
+	for i := range namespaces {
+		names = append(names, fmt.Sprintf("marked-%d-of-%d", i, namespaces))
+		c.Kubectl(t, "create", "namespace", names[i])
+	}
 
 	var manifests strings.Builder
 	for i := range marked {
 		fmt.Fprintf(&manifests, `---
-{apiVersion: apps/v1, kind: Deployment, metadata: {name: app-%03d, namespace: marked}, spec: {selector: {matchLabels: {app: a%[1]d}},
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: app-%03d, namespace: %s}, spec: {selector: {matchLabels: {app: a%[1]d}},
   template: {metadata: {labels: {app: a%[1]d}}, spec: {containers: [{name: app, image: "web:1"}]}}}}
-`, i)
+`, i, names[i%namespaces])
 	}
 
 	file := filepath.Join(t.TempDir(), "marked.yaml")
@@ -33,7 +44,9 @@ func TestProofMarked(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.Kubectl(t, "create", "-f", file)
-	c.Settle(t, "marked")
+	for _, name := range names {
+		c.Settle(t, name)
+	}
 
 	relay := c.Distant(t, "--relay-only")
 
@@ -45,8 +58,8 @@ func TestProofMarked(t *testing.T) {
 		{"delete pods", "pods", "\x04", ""},
 	} {
 		t.Run(change.name, func(t *testing.T) {
-			term := testcluster.Open(t, 120, 40, c.EnvWithoutEtcd(t, relay.Admin), change.view+" -n marked")
-			term.WaitFor("▸ app-000", fmt.Sprint(marked))
+			term := testcluster.Open(t, 120, 40, c.EnvWithoutEtcd(t, relay.Admin), change.view+" -n "+strings.Join(names, ","))
+			term.WaitFor("app-000", fmt.Sprint(" ", marked, " "))
 			term.Type(" G*")
 			relay.Take(t)
 
