@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"fathom/cluster"
-	"fathom/internal/memo"
 )
 
 // Preflight checks whether the action is possible on all targets before the user is asked: read-only mode, the user's
@@ -45,29 +44,26 @@ func (r *Runner) Preflight(ctx context.Context, a Action, targets ...Target) (De
 // reviewAccess asks about several permissions at once. With byKind, it first asks about all objects of a kind in a
 // namespace, which usually answers for every name.
 func (r *Runner) reviewAccess(ctx context.Context, a Action, needed []Permission, byKind bool) (Decision, error) {
-	var reviews memo.Map[Permission, cluster.Decision]
-	review := func(p Permission) (cluster.Decision, error) {
-		return reviews.Get(p, func() (cluster.Decision, error) { return r.cluster.Kube().Can(ctx, p) })
+	subresourceOf := func(p Permission) Permission {
+		return Permission{Group: p.Group, Resource: p.Resource, Subresource: p.Subresource}
 	}
-
-	var subresources memo.Map[string, bool]
-	for _, p := range needed {
-		if _, err := subresources.Get(p.Resource+"/"+p.Subresource, func() (bool, error) { return true, r.checkServed(ctx, p) }); err != nil {
+	for _, p := range distinct(needed, subresourceOf) {
+		if err := r.checkServed(ctx, p); err != nil {
 			return Decision{Reason: err.Error()}, nil
 		}
 	}
 
-	answers, errs := make([]cluster.Decision, len(needed)), make([]error, len(needed))
-	AtOnce(needed, func(i int, p Permission) {
-		if byKind {
-			anyName := p
-			anyName.Name = ""
-			answers[i], errs[i] = review(anyName)
+	if byKind {
+		kinds := distinct(needed, forAnyName)
+		answers, errs := r.review(ctx, kinds)
+		if err := cmp.Or(errs...); err != nil {
+			return Decision{}, err
 		}
-		if errs[i] == nil && !answers[i].Allowed {
-			answers[i], errs[i] = review(p)
-		}
-	})
+
+		needed = slices.DeleteFunc(needed, func(p Permission) bool { return answers[slices.Index(kinds, forAnyName(p))].Allowed })
+	}
+
+	answers, errs := r.review(ctx, needed)
 
 	var missing []Permission
 	var reasons []string // one for each thing, even if it takes several permissions
@@ -93,6 +89,29 @@ func (r *Runner) reviewAccess(ctx context.Context, a Action, needed []Permission
 	}
 
 	return Decision{Allowed: missing == nil, Reason: strings.Join(reasons, " "), Missing: missing}, nil
+}
+
+func (r *Runner) review(ctx context.Context, all []Permission) ([]cluster.Decision, []error) {
+	answers, errs := make([]cluster.Decision, len(all)), make([]error, len(all))
+	AtOnce(all, func(i int, p Permission) { answers[i], errs[i] = r.cluster.Kube().Can(ctx, p) })
+
+	return answers, errs
+}
+
+func forAnyName(p Permission) Permission {
+	p.Name = ""
+	return p
+}
+
+// distinct returns the different results of generalize, in order.
+func distinct(all []Permission, generalize func(Permission) Permission) (some []Permission) {
+	for _, p := range all {
+		if general := generalize(p); !slices.Contains(some, general) {
+			some = append(some, general)
+		}
+	}
+
+	return some
 }
 
 // ReadOnlyReason is the message of what is denied in read-only mode.

@@ -242,12 +242,9 @@ func (a changing) listWrites(ctx context.Context, c *cluster.Cluster, t actions.
 	if reflect.DeepEqual(change.Before.Object, change.After.Object) { // nothing will be sent
 		return nil
 	}
-	if change.Scales {
-		change, err = withWholeObject(ctx, c, change)
-	}
 
 	check(0, change)
-	return err
+	return nil
 }
 
 // patchObject sends a JSON merge patch for an object or one of its subresources, and returns the result. The patch only

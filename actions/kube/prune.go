@@ -26,10 +26,6 @@ import (
 func PrunePods() actions.Action {
 	a := deletion(actions.Action{ID: "pods.prune", Title: "Delete finished pods", Resources: []string{"pods"}}, "")
 
-	a.Permission = func(t actions.Target) []actions.Permission {
-		t.Name = "" // one access review for the namespace, not one for each pod
-		return withReading("delete", t, "")
-	}
 	a.Preview = func(_ context.Context, _ *cluster.Cluster, t actions.Target, _ string) (impact.Notes, error) {
 		return impact.Notes{impact.Will(t.Object(), "will be deleted.")}, nil
 	}

@@ -2,7 +2,6 @@ package kube
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strconv"
 
@@ -10,7 +9,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/actions"
-	"fathom/actions/loss"
 	"fathom/cluster"
 	"fathom/keymap"
 )
@@ -94,27 +92,4 @@ func parseReplicas(s string) (int64, error) {
 func replicas(o *unstructured.Unstructured) int64 {
 	n, _, _ := unstructured.NestedInt64(o.Object, "spec", "replicas")
 	return n
-}
-
-// withWholeObject turns the change of a Scale into that of its object, which has the policies and the managers.
-// A user may be allowed to read only the Scale. That is an error only if data is at stake.
-func withWholeObject(ctx context.Context, c *cluster.Cluster, change loss.Change) (loss.Change, error) {
-	have, want := replicas(change.Before), replicas(change.After)
-
-	whole, err := actions.GetObject(ctx, c, change.Target, "")
-	if err != nil {
-		if want < have && loss.HoldsData(change.Target) {
-			return change, err
-		}
-		return change, nil
-	}
-
-	// A custom resource may keep its count and its selector in other fields, so the Scale's are set.
-	selector, _, _ := unstructured.NestedString(change.Before.Object, "status", "selector")
-	change.Before, change.After = whole, whole.DeepCopy()
-	return change, errors.Join(
-		unstructured.SetNestedField(change.Before.Object, selector, "status", "selector"),
-		unstructured.SetNestedField(change.Before.Object, have, "spec", "replicas"),
-		unstructured.SetNestedField(change.After.Object, want, "spec", "replicas"),
-	)
 }

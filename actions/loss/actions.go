@@ -1,6 +1,7 @@
 package loss
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -60,6 +61,21 @@ func surveyFor(c *cluster.Cluster, query actions.LossQuery) *Survey {
 	return s
 }
 
+// acrossNamespaces is [actions.AtOnce] with the first target of each namespace first. The targets of a namespace wait for the
+// same lists, so in the list's order only one namespace would be read at a time.
+func acrossNamespaces(targets []actions.Target, do func(i int, t actions.Target)) {
+	order, turns := make([]int, len(targets)), make([]int, len(targets))
+	seen := map[string]int{}
+
+	for i, t := range targets {
+		order[i], turns[i] = i, seen[t.Namespace]
+		seen[t.Namespace]++
+	}
+
+	slices.SortStableFunc(order, func(a, b int) int { return turns[a] - turns[b] })
+	actions.AtOnce(order, func(_, i int) { do(i, targets[i]) })
+}
+
 // noteShared records that some data survives one change only through other pods.
 func (s *Survey) noteShared() {
 	s.mu.Lock()
@@ -72,7 +88,7 @@ func (s *Survey) noteShared() {
 func OfWrites(writes Writes) actions.LossCheck {
 	return together(func(ctx context.Context, s *Survey, query actions.LossQuery) []actions.Loss {
 		losses := make([]actions.Loss, len(query.Targets))
-		actions.AtOnce(query.Targets, func(i int, t actions.Target) {
+		acrossNamespaces(query.Targets, func(i int, t actions.Target) {
 			if t.Several() {
 				_ = writes(ctx, s.Cluster, t, query.Input, s.Expect) // the next call returns the error
 			}
@@ -100,7 +116,7 @@ func OfDeletions(describe func(t actions.Target, live *unstructured.Unstructured
 		changes := make([]Change, len(query.Targets))
 		losses := make([]actions.Loss, len(query.Targets))
 
-		actions.AtOnce(query.Targets, func(i int, t actions.Target) {
+		acrossNamespaces(query.Targets, func(i int, t actions.Target) {
 			live, err := s.readMarked(ctx, t)
 			if err != nil {
 				losses[i] = summarize(t, nil, err)
@@ -111,8 +127,8 @@ func OfDeletions(describe func(t actions.Target, live *unstructured.Unstructured
 			s.Expect(i, changes[i])
 		})
 
-		actions.AtOnce(changes, func(i int, change Change) {
-			if change.Before != nil {
+		acrossNamespaces(query.Targets, func(i int, _ actions.Target) {
+			if change := changes[i]; change.Before != nil {
 				losses[i] = summarize(change.Target, []checkedChange{s.checkAt(ctx, 0, change)}, nil)
 			}
 		})
@@ -165,7 +181,14 @@ type checkedChange struct {
 }
 
 func (s *Survey) checkAt(ctx context.Context, place int, change Change) checkedChange {
+	var unread error
+	if change.Scales {
+		change, unread = s.withWholeObject(ctx, change)
+	}
+
 	result, err := s.Check(ctx, change)
+	err = cmp.Or(unread, err)
+
 	return checkedChange{
 		Result: result, place: place, target: change.Target, ends: change.Ends, err: err,
 		facts: result.Facts(change, err), versions: s.versionsOf(change, result),

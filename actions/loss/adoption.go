@@ -72,11 +72,7 @@ func (s *Survey) findAdopter(ctx context.Context, c Change, kinds ...kind) (*con
 	}
 
 	lists, errs := make([][]*unstructured.Unstructured, len(kinds)), make([]error, len(kinds))
-	actions.AtOnce(kinds, func(i int, k kind) {
-		lists[i], errs[i] = s.controllers.Get(listing{k, selection{namespace: c.Target.Namespace}}, func() ([]*unstructured.Unstructured, error) {
-			return actions.ListAll[*unstructured.Unstructured](ctx, "the "+k.Kind+"s", actions.PagesOf(s.Cluster, k.target(c.Target.Namespace, ""), ""))
-		})
-	})
+	actions.AtOnce(kinds, func(i int, k kind) { lists[i], errs[i] = s.controllersIn(ctx, k, c.Target.Namespace) })
 
 	for i, list := range lists {
 		for _, o := range list {

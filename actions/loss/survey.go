@@ -131,6 +131,13 @@ func (s *Survey) replicaSetsIn(ctx context.Context, in selection) ([]*appsv1.Rep
 	})
 }
 
+// controllersIn returns objects that must not be modified.
+func (s *Survey) controllersIn(ctx context.Context, k kind, namespace string) ([]*unstructured.Unstructured, error) {
+	return s.controllers.Get(listing{k, selection{namespace: namespace}}, func() ([]*unstructured.Unstructured, error) {
+		return actions.ListAll[*unstructured.Unstructured](ctx, "the "+k.Kind+"s", actions.PagesOf(s.Cluster, k.target(namespace, ""), ""))
+	})
+}
+
 // harmless reports whether there was no error, or one with which the action will send nothing.
 func harmless(err error) bool {
 	_, conflict := errors.AsType[*actions.ConflictError](err)
