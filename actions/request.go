@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"runtime/debug"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -148,12 +150,23 @@ func AtOnce[T any](all []T, do func(i int, item T)) {
 		return
 	}
 	var group errgroup.Group
+	var panicked atomic.Pointer[string]
 	group.SetLimit(mostAtOnce)
 	for i, item := range all {
 		group.Go(func() error {
+			defer func() {
+				if value := recover(); value != nil {
+					panicked.Store(new(fmt.Sprintf("%v\n%s", value, debug.Stack())))
+				}
+			}()
+
 			do(i, item)
 			return nil
 		})
 	}
 	_ = group.Wait() // do returns no error
+
+	if report := panicked.Load(); report != nil { // for the owner of this goroutine, which restores the terminal
+		panic(*report)
+	}
 }
