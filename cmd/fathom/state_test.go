@@ -128,7 +128,11 @@ func TestStateOfANewerFathom(t *testing.T) {
 	s := releasedState(t, "476bba8f")
 	earlier := s.remembered() // it was running when the newer one wrote
 	for path, data := range s.files() {
-		s.must(os.WriteFile(path, []byte(strings.ReplaceAll("\n"+data, "\n{", "\n{\"format\":2,")[1:]), 0o600))
+		next := 2
+		if filepath.Base(filepath.Dir(path)) == "undo" {
+			next = journal.UndoFormat + 1
+		}
+		s.must(os.WriteFile(path, []byte(strings.ReplaceAll("\n"+data, "\n{", fmt.Sprintf("\n{\"format\":%d,", next))[1:]), 0o600))
 	}
 	before := s.files()
 	_, appended := s.journal().Append(t.Context(), journal.Event{})
