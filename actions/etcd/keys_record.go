@@ -73,7 +73,7 @@ func (w keyWrite) kept(c *cluster.Cluster, key string) (was, is *actions.KeyValu
 	if w.value != nil {
 		is, _ = keepValue(c, key, []byte(*w.value))
 	}
-	if whyNot != "" || was == nil || is == nil || !was.Masked && !is.Masked {
+	if whyNot != "" || was == nil || is == nil {
 		return was, is, whyNot
 	}
 
@@ -138,9 +138,10 @@ func (w keyWrite) loss(c *cluster.Cluster, key string) (loss actions.Loss) {
 	switch kept, _, whyNot := w.kept(c, key); {
 	case whyNot != "":
 		loss.Lines = []string{"The current value will be lost at the next compaction. Undo cannot restore it, because " + whyNot + "."}
-	case kept.Masked && (!allRemain || mask.AllMasked(kept.Text)):
+	case !kept.Masked:
+	case !allRemain || mask.AllMasked(kept.Text):
 		loss.Lines = []string{"A masked value will be lost at the next compaction: fathom does not store it, so undo cannot restore it."}
-	case kept.Masked:
+	default:
 		loss.Notes = impact.Notes{impact.Warning.Says("Undo cannot restore the value unless you enter its masked parts again.")}
 	}
 

@@ -163,7 +163,10 @@ func mayStandFor(kept, now any) bool {
 	switch kept := kept.(type) {
 	case string:
 		text, ok := now.(string)
-		return ok && (kept == text || mask.Marked(kept) && mask.MayStandFor(kept, text))
+		if mask.Marked(kept) {
+			return ok && mask.MayStandFor(kept, text)
+		}
+		return ok && kept == text
 	case []any:
 		list, ok := now.([]any)
 		return ok && slices.EqualFunc(kept, list, mayStandFor)

@@ -79,7 +79,8 @@ func (s *Survey) volumesByDisk(ctx context.Context) (volumesByDisk, error) {
 // second PVC write to the disk, and deletes the disk with either.
 func (s *Survey) checkSharedDisk(ctx context.Context, c Change) (Result, error) {
 	disk := diskOf(c.After)
-	if disk == "" || c.operation() == update && !erases(c.After) {
+	becomesSafer := c.operation() == update && !erases(c.After)
+	if disk == "" || becomesSafer {
 		return Result{}, nil
 	}
 

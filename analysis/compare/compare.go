@@ -354,9 +354,9 @@ func between(ctx context.Context, of cluster.Resource, a, b objects, redaction r
 			pair := redaction.align([2][]byte{was, is}, versions)
 			counts.Masked += pair.masked
 
-			looksSame := pair.equal() || a.withPorts[n] != nil && redaction.align([2][]byte{a.withPorts[n], b.withPorts[n]}, versions).equal()
+			sameWithPorts := a.withPorts[n] != nil && redaction.align([2][]byte{a.withPorts[n], b.withPorts[n]}, versions).equal()
 			switch {
-			case !looksSame:
+			case !pair.equal() && !sameWithPorts:
 				add(n, Changed, pair.describe(ctx)...)
 			case pair.unproven:
 				counts.Unproven = append(counts.Unproven, of.Kind+" "+strings.TrimPrefix(n.namespace+"/"+n.name, "/"))

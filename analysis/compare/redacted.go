@@ -84,7 +84,7 @@ func (r redaction) align(essences [2][]byte, versions [2]version) alignedPair {
 	sameSpec := a.uid == b.uid && a.generation > 0 && a.generation == b.generation
 
 	switch {
-	case hasVersions && (a == b || onlyInSpec && sameSpec):
+	case hasVersions && a == b, hasVersions && onlyInSpec && sameSpec:
 		return pair
 	case !hasVersions || !a.isSecret: // other objects are written for many reasons, such as their status
 		pair.unproven = true

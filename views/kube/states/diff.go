@@ -292,8 +292,9 @@ func (p *Diff) Print(wide bool) (views.Printed, bool, error) {
 func (p *Diff) Outcome() (differ, complete bool) {
 	c := p.result.Load()
 	differ = len(c.counts) > 0
+	isOpen := !differ && c.Unproven != nil
 
-	return differ, c.Unread == nil && (differ || c.Unproven == nil)
+	return differ, c.Unread == nil && !isOpen
 }
 
 // WriteAll writes the difference of each object, once the list was printed.

@@ -140,8 +140,9 @@ func (r *HashRun) mismatchedAfter(before []uint64) (ids []uint64) {
 
 	for _, m := range r.Members {
 		differs := m.Verdict == Differs || m.Verdict == Apart
-		cleared := r.Voters == 1 || m.Verdict == Same && agreeing >= cluster.Majority(r.Voters)
-		if differs || slices.Contains(before, m.ID) && !cleared {
+		withMajority := m.Verdict == Same && agreeing >= cluster.Majority(r.Voters)
+		remains := slices.Contains(before, m.ID) && !withMajority && r.Voters > 1
+		if differs || remains {
 			ids = append(ids, m.ID)
 		}
 	}
