@@ -273,6 +273,8 @@ type Action struct {
 	Undoable bool
 	// Undoes is the change that this takes back; it is empty for others.
 	Undoes Undone
+	// MustFinish means that Do starts a process that keeps running if fathom quits.
+	MustFinish bool
 	// Exclusive actions do not run at the same time in one fathom (etcd maintenance).
 	Exclusive bool
 

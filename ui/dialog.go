@@ -95,6 +95,9 @@ func (d *dialog) status() pane.SessionStatus {
 			break
 		}
 	}
+	if d.c.Action.MustFinish {
+		return pane.SessionStatus{Text: text, Lost: pane.Detaches}
+	}
 	return pane.SessionStatus{Text: text, Lost: pane.Stops}
 }
 

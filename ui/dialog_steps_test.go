@@ -209,3 +209,17 @@ func TestLongPreview(t *testing.T) {
 	s.mustShow(t, "Type y to continue")
 	s.mustNotShow(t, "and its end")
 }
+
+func TestQuittingDoesNotClaimToStopHelm(t *testing.T) {
+	s := newScreen(t, 80, 24, theme.Options{})
+	a, _ := registry.Lookup("helm.rollback")
+	s.send(pane.ActMsg{Action: a, Targets: []actions.Target{{Kind: "Helm release", Resource: "releases", Name: "shop", UID: "u"}}})
+	s.wait(time.Second)
+	s.typed("yes")
+	s.Update(keyPress("enter"))
+	s.View()
+	s.seen()
+
+	s.press("ctrl+c")
+	s.mustShow(t, "Roll back shop is still running. ctrl+c again detaches from it and quits.")
+}

@@ -221,7 +221,7 @@ func unfinished(all []pane.Session, now []pane.SessionStatus, kept int) loss {
 		}
 	}
 	for i, s := range all {
-		state := map[string]string{pane.Closes: "open", pane.Stops: "still running"}[now[i].Lost]
+		state := map[string]string{pane.Closes: "open", pane.Stops: "still running", pane.Detaches: "still running"}[now[i].Lost]
 		if state == "" {
 			continue
 		}

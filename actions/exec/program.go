@@ -36,7 +36,9 @@ func (h Helm) action(command, title, verb string) actions.Action {
 	a := program(title, "releases", verb == "delete", func(ctx context.Context, r actions.Request) (string, error) {
 		return "helm " + command + " succeeded", h.Run(ctx, r)
 	})
-	a.ID, a.PreviewTimeout = "helm."+command, helmPreviewFor
+	a.ID = "helm." + command
+	a.PreviewTimeout = helmPreviewFor
+	a.MustFinish = true
 	a.Permission = func(t actions.Target) []actions.Permission {
 		return []actions.Permission{{Verb: verb, Resource: cmp.Or(h.Storage, "secrets"), Namespace: t.Namespace}}
 	}

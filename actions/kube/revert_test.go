@@ -39,6 +39,11 @@ func TestRevertSetsOnlyTheChangedFields(t *testing.T) {
 			t.Errorf("edits %v, want only the image of app", preview.Edits)
 		}
 
+		r.SetRules(false, "{for: image, deny: true, because: it is the rule}")
+		if _, err := r.Preview(t.Context(), action, webTarget(), ""); err == nil || !strings.Contains(err.Error(), "it is the rule") {
+			t.Errorf("under a rule for images: %v", err)
+		}
+
 		api.Set(webPath, web("web:3", "proxy:1", ""))
 		if _, err := r.Preview(t.Context(), action, webTarget(), ""); err == nil || !strings.Contains(err.Error(), "containers[app].image") {
 			t.Errorf("after another change of the field: %v", err)

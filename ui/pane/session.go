@@ -45,6 +45,8 @@ type Badge struct {
 const (
 	Closes = "closes" // if it is open, as a shell is
 	Stops  = "stops"  // if it is still running, as a copy is
+	// Detaches is for a process that keeps running without fathom, as helm does.
+	Detaches = "detaches from"
 )
 
 // Sessions are the sessions of one run of fathom. The zero value is empty.

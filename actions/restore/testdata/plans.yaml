@@ -211,6 +211,15 @@ field managers, under a rule for one object:
   fields: {ConfigMap/settings .data.a: "1", ConfigMap/settings ..manager: helm}
   journal: configmaps shop/settings
 
+a rule for a field that the restore changes:
+  picked: [{kind: ConfigMap, metadata: {name: settings, labels: {tier: old}}}]
+  live: [{kind: ConfigMap, metadata: {name: settings, labels: {tier: new}}}]
+  rules: "{for: label, deny: true, because: careful}"
+  plan: |
+    Restore: Your configuration does not allow this because it counts as "label" on ConfigMap shop/settings: careful
+    [x] overwrite ConfigMap shop/settings: see the diff below
+  fields: {ConfigMap/settings .metadata.labels.tier: new}
+
 only its own objects get owners:
   picked:
   - {apiVersion: example.io/v1, kind: Database, metadata: {name: db}}
