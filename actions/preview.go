@@ -129,7 +129,8 @@ func (r *Runner) previewOne(ctx context.Context, a Action, t Target, input strin
 // applyRules applies the user's rules to the steps of an action.
 func (r *Runner) applyRules(ctx context.Context, a Action, input string, e *Examined) {
 	refused := e.Refusal()
-	if a.Steps == nil || !r.hasRules() || refused != nil && refused.Override == "" {
+	isImpossible := refused != nil && refused.Override == ""
+	if a.Steps == nil || !r.hasRules() || isImpossible {
 		return
 	}
 

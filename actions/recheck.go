@@ -35,7 +35,8 @@ func (r *Runner) recheck(ctx context.Context, c *Confirmation, i int) error {
 
 func (r *Runner) recheckFacts(ctx context.Context, c *Confirmation, i int) error {
 	isCovered := i < c.checked.upTo && time.Since(c.checked.at) < checkHolds
-	if c.action.Loses == nil || c.facts == nil && !r.hasRules() || isCovered {
+	isNeeded := c.facts != nil || r.hasRules()
+	if c.action.Loses == nil || !isNeeded || isCovered {
 		return nil
 	}
 

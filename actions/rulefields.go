@@ -127,7 +127,8 @@ func isRestart(was, is corev1.PodTemplateSpec) bool {
 
 	before, _ := time.Parse(time.RFC3339, was.Annotations[key])
 	after, err := time.Parse(time.RFC3339, is.Annotations[key])
-	isNewValue := is.Annotations[key] != "" && (err != nil || after.After(before))
+	mayBeLater := err != nil || after.After(before) // other tools write other formats
+	isNewValue := is.Annotations[key] != "" && mayBeLater
 
 	return isNewValue || equality.Semantic.DeepEqual(was.Spec, is.Spec)
 }
@@ -190,12 +191,13 @@ func (v Versions) changesStorage() bool {
 // scalingEffects has a workload's own replicas, and those that an autoscaler sets for it.
 func (v Versions) scalingEffects() []RuleEffect {
 	t := v.Target
-	isAutoscaler := t.Group == "autoscaling" && t.Resource == "horizontalpodautoscalers" || t.Group == "keda.sh" && t.Resource == "scaledobjects"
+	isHPA := t.Group == "autoscaling" && t.Resource == "horizontalpodautoscalers"
+	isScaledObject := t.Group == "keda.sh" && t.Resource == "scaledobjects"
 
 	switch {
 	case v.After == nil:
 		return nil
-	case isAutoscaler:
+	case isHPA, isScaledObject:
 		return v.autoscalerEffects()
 	case v.Before == nil:
 		return nil

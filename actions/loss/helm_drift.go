@@ -185,13 +185,15 @@ func valueAt(o *unstructured.Unstructured, path fieldpath.Path) value.Value {
 
 	at := value.NewValueInterface(o.Object)
 	for _, step := range path {
-		if at = childOf(at, step); at == nil {
+		at = childOf(at, step)
+		if at == nil {
 			return nil
 		}
 	}
 
-	isEmpty := at.IsNull() || at.IsMap() && at.AsMap().Empty() || at.IsList() && at.AsList().Length() == 0
-	if isEmpty {
+	isEmptyMap := at.IsMap() && at.AsMap().Empty()
+	isEmptyList := at.IsList() && at.AsList().Length() == 0
+	if at.IsNull() || isEmptyMap || isEmptyList {
 		return nil
 	}
 	return at
@@ -208,7 +210,8 @@ func childOf(parent value.Value, step fieldpath.PathElement) value.Value {
 
 	for i := range parent.AsList().Length() {
 		item := parent.AsList().At(i)
-		if step.Index != nil && *step.Index == i || manifests.Identifies(step, item) {
+		hasIndex := step.Index != nil && *step.Index == i
+		if hasIndex || manifests.Identifies(step, item) {
 			return item
 		}
 	}

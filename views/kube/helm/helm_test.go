@@ -325,3 +325,19 @@ func TestRollbackOverRotatedSecret(t *testing.T) {
 		}
 	}
 }
+
+// Helm deletes the Job of a hook's last run, even in the middle of a migration.
+func TestHelmNamesARunningHook(t *testing.T) {
+	const record = `{"hooks": [{"events": ["pre-rollback"], "manifest": "{apiVersion: batch/v1, kind: Job, metadata: {name: migrate}}"}]}`
+
+	for status, isNamed := range map[string]bool{"active: 1": true, "succeeded: 1": false} {
+		o := testorigin.New().PutYAML(t, "{apiVersion: batch/v1, kind: Job, metadata: {name: migrate, namespace: shop}, status: {"+status+"}}")
+		o.Put(helm.Secrets, recorded(helmSecret("web", 1, "", "", ""), record), helmSecret("web", 2, "", "", ""))
+		w, _ := openReleases(t, o)
+		w.Command("helm", "deployed")
+
+		if got := fmt.Sprint(askFor(w, "helm.rollback").Prepare("").Report.Lines()); strings.Contains(got, "recreates hook resources: Job migrate.") != isNamed {
+			t.Errorf("%s: %s", status, got)
+		}
+	}
+}

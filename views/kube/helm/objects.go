@@ -147,7 +147,8 @@ func (c *helmPlan) hooks(ctx context.Context, r *helm.Release, event string) {
 
 		live, err := c.live(ctx, o.Target)
 		isLeftOver := live != nil && hasFinished(live)
-		if (live != nil || err != nil) && !isLeftOver && o.Kind != "CustomResourceDefinition" { // Helm never deletes that
+		mayExist := live != nil || err != nil
+		if mayExist && !isLeftOver && o.Kind != "CustomResourceDefinition" { // Helm never deletes that
 			replaced = append(replaced, o)
 		}
 	}
@@ -157,10 +158,16 @@ func (c *helmPlan) hooks(ctx context.Context, r *helm.Release, event string) {
 
 // hasFinished reports whether an object is a Job or a pod that no longer runs.
 func hasFinished(o *unstructured.Unstructured) bool {
-	active, _, _ := unstructured.NestedInt64(o.Object, "status", "active")
-	phase, _, _ := unstructured.NestedString(o.Object, "status", "phase")
-
-	return o.GetKind() == "Job" && active == 0 || o.GetKind() == "Pod" && (phase == "Succeeded" || phase == "Failed")
+	switch o.GetKind() {
+	case "Job":
+		active, _, _ := unstructured.NestedInt64(o.Object, "status", "active")
+		return active == 0
+	case "Pod":
+		phase, _, _ := unstructured.NestedString(o.Object, "status", "phase")
+		return phase == "Succeeded" || phase == "Failed"
+	default:
+		return false
+	}
 }
 
 // name adds a line with objects to the question, if there are any.
