@@ -91,7 +91,8 @@ var markedCases = map[string]markedCase{
 
 // forOneTarget are the actions that a view makes for the selected row, whatever is marked.
 var forOneTarget = strings.Fields(`objects.edit objects.create objects.duplicate workloads.rightsize cronjobs.trigger jobs.again
-	claims.snapshot timeline.revert keys.put keys.edit keys.delete pods.debug pods.copy nodes.shell nodes.shell-end`)
+	claims.snapshot timeline.revert keys.put keys.edit keys.delete pods.debug pods.copy nodes.shell nodes.shell-end
+	members.move-leader members.promote members.remove members.update-peers members.snapshot`)
 
 func takesMarks(a actions.Action) bool {
 	family, _, _ := strings.Cut(a.ID, ".")
@@ -325,10 +326,15 @@ func TestEveryMarkedTargetIsTreatedAlike(t *testing.T) {
 	positions := rand.New(rand.NewPCG(7, 0))
 
 	for _, a := range registry.Known() {
-		c, isKnown := markedCases[a.ID]
-		if !takesMarks(a) || a.Etcd { // see TestEveryMarkedEtcdTargetIsTreatedAlike
+		if !takesMarks(a) {
 			continue
 		}
+		if test, isEtcd := markedEtcdCases[a.ID]; isEtcd {
+			t.Run(a.ID, func(t *testing.T) { test(t, a, positions) })
+			continue
+		}
+
+		c, isKnown := markedCases[a.ID]
 		if !isKnown {
 			t.Errorf("%s takes marks, but has no case", a.ID)
 			continue
