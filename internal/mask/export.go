@@ -19,7 +19,10 @@ type Exporter struct {
 
 	mu        sync.Mutex
 	known     valueIndex
-	pending   map[string]string // passwords for LearnMasked, with their sources
+	pending   map[string]string // values for LearnMasked, with the sources of those that are passwords
+	late      valueIndex        // what that has added to known
+	lateSieve valueSieve
+	names     map[string]bool   // of the objects so far, except pods and events, whose names are generated
 	exposures map[string]string // the first place, by source
 	counts    Summary
 	seen      memo
@@ -46,6 +49,8 @@ func NewExporter(strict bool) *Exporter {
 		strict:     strict,
 		references: map[string]bool{},
 		known:      valueIndex{least: minSecretValue},
+		late:       valueIndex{least: minSecretValue},
+		names:      map[string]bool{},
 		pending:    map[string]string{},
 		exposures:  map[string]string{},
 	}
@@ -133,11 +138,14 @@ func (e *Exporter) learnGenerated(value string, alphabet *set) {
 	}
 }
 
-// LearnMasked treats the passwords that were masked in objects so far like values of Secrets, for the events and logs
-// that may repeat them.
+// LearnMasked treats the values that were masked in objects so far like those of Secrets, for whatever repeats them. It
+// leaves out a value that is an object's name, unless it is surely a password.
 func (e *Exporter) LearnMasked() {
 	for value, source := range e.pending {
-		e.known.add(value, source)
+		if source != "" || !e.names[value] {
+			e.known.add(value, source)
+			e.late.add(value, source)
+		}
 	}
 	clear(e.pending)
 }
@@ -147,6 +155,10 @@ func (e *Exporter) prepare() {
 	if e.known.changed {
 		e.known.build()
 		e.seen = memo{}
+	}
+	if e.late.changed {
+		e.late.build()
+		e.lateSieve = newValueSieve(e.late.values)
 	}
 }
 
@@ -204,14 +216,13 @@ func byLine(text string, spans []span) (parts []span) {
 	return parts
 }
 
-// secretsByLine finds what the log view masks, in the joined lines.
+// secretsByLine finds what a [Stream] masks, in the joined lines.
 func secretsByLine(lines []string) (spans []span) {
 	var stream Stream
 	at := 0
 
 	for _, s := range lines {
-		plain, cuts := undisguised(s)
-		for _, p := range disguised(append(stream.find(plain), line(plain, scope{line: true})...), cuts) {
+		for _, p := range stream.find(s) {
 			spans = append(spans, span{at + p.from, at + p.to})
 		}
 		at += len(s) + 1

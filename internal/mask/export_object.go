@@ -1,6 +1,7 @@
 package mask
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strconv"
@@ -57,6 +58,7 @@ type objectExport struct {
 	object map[string]any
 	custom bool
 	own    valueIndex // what is masked in the object
+	again  bool       // it was masked before
 
 	copies    []detached // of the object, from its annotations; outer ones first
 	fieldSets []detached // of managedFields
@@ -89,6 +91,14 @@ func (e *Exporter) Object(object map[string]any) {
 		x.examine(&x.nodes[i])
 	}
 	x.own.build()
+	x.maskNodes()
+
+	if _, name := namesOf(object); len(name) >= minSecretValue && object["kind"] != "Pod" && object["kind"] != "Event" {
+		e.names[strings.Clone(name)] = true
+	}
+}
+
+func (x *objectExport) maskNodes() {
 	for i := range x.nodes {
 		x.mask(&x.nodes[i])
 	}
@@ -239,7 +249,7 @@ func (x *objectExport) isSuspectField(n *node, label string, level suspicion) bo
 }
 
 func (x *objectExport) learnOwn(n *node, label string) {
-	for _, p := range slices.Concat(n.secrets, n.suspects) {
+	for i, p := range slices.Concat(n.secrets, n.suspects) {
 		value, source := n.text[p.from:p.to], ""
 		bare := strings.Trim(uncommented(value), `"'[] `)
 		if plainValues[bare] { // a switch among secrets
@@ -257,11 +267,15 @@ func (x *objectExport) learnOwn(n *node, label string) {
 
 		known, _ := x.known.longestAt(value)
 		isNew := known.length != len(value) && len(value) >= minSecretValue && len(value) <= maxIndexed
-		if isNew && !x.references[value] && isPassword(before, value) {
-			if source = x.pending[value]; source == "" {
-				source = describeObject(x.object)
-				x.pending[strings.Clone(value)] = source
-			}
+		isRecognised := i < len(n.secrets) && !plainValue(value) && !isCommonWord(value)
+
+		switch _, isPending := x.pending[value]; {
+		case !isNew || x.references[value]:
+		case isPassword(before, value):
+			source = cmp.Or(x.pending[value], describeObject(x.object))
+			x.pending[strings.Clone(value)] = source
+		case isRecognised && !isPending:
+			x.pending[strings.Clone(value)] = ""
 		}
 
 		x.own.add(value, source)
@@ -313,11 +327,12 @@ func (x *objectExport) mask(n *node) {
 	}
 
 	var strict span
-	if x.strict && !x.namesSecret(n) {
+	if x.strict && !x.again && !x.namesSecret(n) {
 		strict = n.strictSpan(x.custom)
 	}
 
 	switch {
+	case x.again && len(suspects) > 0 && Marked(n.text): // it was counted
 	case len(n.secrets) > 0:
 		x.counts.Recognised++
 	case len(suspects) > 0:

@@ -19,6 +19,12 @@ func isCustomResource(object map[string]any) bool {
 	return strings.Contains(group, ".") && !builtInGroups[strings.TrimSuffix(group, ".k8s.io")]
 }
 
+// MayQuote reports whether a field with this name is free text, rather than a name or one of a few values.
+func MayQuote(field string) bool {
+	_, last := lastWords(field)
+	return !nameWords[last] && !enumWords[last]
+}
+
 var (
 	// freeMaps have keys that users choose, and freeFields are the other free text of built-in kinds.
 	freeMaps   = oneOf("annotations data binaryData stringData parameters options volumeAttributes attachmentMetadata secureJsonData")

@@ -3,38 +3,44 @@ package mask
 // mostSeriesPasswords bounds the memory of a [Series]. It starts again when it is full.
 const mostSeriesPasswords = 20_000
 
-// Series applies the rules of an export to an endless series of objects, without knowing any Secret. An object's masks
-// depend only on itself, so that its versions can be compared; an event's also on the passwords in earlier objects.
-// It is not safe for concurrent use.
+// Series applies the rules of an export to an endless series of objects, without knowing any Secret. What is masked in
+// one object is also masked in all later ones. It is not safe for concurrent use.
 type Series struct {
-	objects, events *Exporter
-	passwords       map[string]bool
+	exporter  *Exporter
+	learner   *Exporter // knows nothing, so that it has no index to rebuild
+	passwords map[string]bool
 }
 
 // NewSeries returns a series that has seen no object.
 func NewSeries() *Series {
-	return &Series{objects: NewExporter(false), events: NewExporter(false), passwords: map[string]bool{}}
+	return &Series{exporter: NewExporter(false), learner: NewExporter(false), passwords: map[string]bool{}}
 }
 
 // Object masks an object in place.
-func (s *Series) Object(object map[string]any) {
-	if len(s.passwords) >= mostSeriesPasswords {
-		*s = *NewSeries()
-	}
+func (s *Series) Object(object map[string]any) { s.pass(s.exporter, object) }
 
-	exporter := s.objects
-	if object["kind"] == "Event" {
-		exporter = s.events
-	}
-	exporter.Object(object)
+// Learn takes an object ahead of its turn, for the earlier ones that repeat its passwords. It changes the object.
+func (s *Series) Learn(object map[string]any) { s.pass(s.learner, object) }
 
-	for password := range s.objects.pending {
-		if !s.passwords[password] {
+// Passwords returns how many it knows. When that changes, an object that needed no mask may need one.
+func (s *Series) Passwords() int { return len(s.passwords) }
+
+func (s *Series) pass(through *Exporter, object map[string]any) {
+	through.Object(object)
+
+	for password, source := range through.pending {
+		if !s.passwords[password] && (source != "" || !through.names[password]) {
 			s.passwords[password] = true
-			s.events.known.add(password, "")
+			s.exporter.known.add(password, "")
 		}
 	}
 
-	clear(exporter.pending)
-	clear(exporter.exposures)
+	clear(through.pending)
+	clear(through.exposures)
+	if len(through.names) >= mostSeriesPasswords {
+		clear(through.names)
+	}
+	if len(s.passwords) >= mostSeriesPasswords {
+		*s = *NewSeries()
+	}
 }

@@ -1,13 +1,10 @@
 // Package mask removes secrets from everything that fathom shows, prints, copies, saves, journals and logs. It is the
 // only package that decides what is secret.
 //
-// There are three levels, from the fastest to the most thorough:
-//
-//   - [Stream] is for container logs. It masks tokens and private keys, which have a recognisable format, and secret fields in JSON.
-//   - [Line] is for every text that is drawn (package safe calls it). In addition, it masks credentials that follow their name and an equals
-//     sign, or are in a URL or an authorization header.
-//   - [Text] is for texts of several lines, and [Object] for API objects. In addition, they mask the data of Secrets wherever it appears, and
-//     values whose name suggests a secret.
+// [Text] masks a text and [Object] an API object, by the same rules. A value that is masked is also masked wherever the text or the
+// object repeats it (copies.go). A [Masker] extends that to everything that a command or a screen shows, and a [Stream] applies
+// it to a log line by line. [Line] is the last resort of package safe for whatever is drawn, including fathom's own sentences. It
+// leaves out the rules that would take those for secrets.
 //
 // A text is processed in these steps:
 //
@@ -20,8 +17,8 @@
 //     (manifest.go).
 //   - All of them return spans of the text. replace merges these, and replaces them with masks.
 //
-// An object is examined field by field, and its strings like texts (object.go). A [Masker] adds to [Text] the values of the
-// objects that a command has read (masker.go). An [Exporter] masks still more, for files that are handed to others (export*.go).
+// An object is examined field by field, and its strings like texts (object.go). An [Exporter] masks still more, for files that are
+// handed to others (export*.go).
 //
 // [SecretName] decides which names suggest a secret, and plainValue which values are never secret (names.go).
 // Certificates, public keys, hashes, digests, UIDs and resource versions are not secret. The mask contains the length
@@ -55,6 +52,9 @@ type Options struct {
 	// Err is the Err method of a context, or nil. Once it returns an error, the rest of an object is left out, because
 	// nobody is waiting for it.
 	Err func() error
+	// Known has learned what is shown or stored together with the object, such as its other version. It learns the
+	// object too. It may be nil.
+	Known *Masker
 }
 
 // Mark returns the mask for a secret.
@@ -102,7 +102,7 @@ func line(s string, in scope) (spans []span) {
 func Holds(s string) bool { return len(find(s, maxUnpackedText)) > 0 }
 
 // Text masks the secrets in a text of any number of lines: YAML, JSON, properties, descriptions, messages.
-func Text(s string) string { return replace(s, find(s, maxUnpackedText), &Options{}) }
+func Text(s string) string { return replace(s, withCopies(s, find(s, maxUnpackedText)), &Options{}) }
 
 // maxSeen is how much of a message is examined, in bytes.
 const maxSeen = 1 << 15
@@ -116,7 +116,7 @@ func Message(s string, most int) string {
 		return ""
 	}
 	seen, room := s[:min(len(s), maxSeen)], 0
-	spans := merge(search(seen, scope{ofSecret: len(seen) < len(s), room: &room}))
+	spans := merge(withCopies(seen, search(seen, scope{ofSecret: len(seen) < len(s), room: &room})))
 	if len(s) <= min(most, maxSeen) {
 		return replace(s, spans, &Options{})
 	}

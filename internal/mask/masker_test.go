@@ -113,7 +113,8 @@ func TestLogMasksAllShapes(t *testing.T) {
 		}
 
 		left := func(masked string) string {
-			return strings.Join(strings.Fields(marks.ReplaceAllString(masked, "")), "")
+			masked = strings.ReplaceAll(marks.ReplaceAllString(masked, ""), `[""]`, "") // a log keeps JSON valid
+			return strings.Join(strings.Fields(masked), "")
 		}
 		if inLog, inText := left(strings.Join(got, "\n")), left(Text(text)); len(inLog) > len(inText) {
 			t.Errorf("a log keeps %q, and a text only %q", inLog, inText)

@@ -258,6 +258,9 @@ func plainValue(v string) bool {
 	if v == "" || len(v) <= 12 && plainValues[strings.ToLower(v)] {
 		return true
 	}
+	if isPlaceholder(v) {
+		return true
+	}
 	switch last := v[len(v)-1]; v[0] {
 	case '$':
 		if variable(v) {
@@ -281,6 +284,15 @@ func plainValue(v string) bool {
 	}
 	size, ok := strings.CutSuffix(v, " bytes") // as kubectl describes it
 	return len(v) <= 5 && only(v, digits+".-smhd") || ok && only(size, digits) || keyFile(v)
+}
+
+// placeholders stand for a value in advice and usage texts.
+var placeholders = oneOf("NAME USER PASSWORD TOKEN FILE VALUE")
+
+// isPlaceholder reports whether a value is such as NAME:PASSWORD, also at the end of a sentence.
+func isPlaceholder(v string) bool {
+	first, second, isPair := strings.Cut(strings.TrimSuffix(v, "."), ":")
+	return placeholders[first] && (!isPair || placeholders[second])
 }
 
 // variable reports whether a value that begins with a dollar sign refers to something else: $(NAME), $(command),

@@ -1,6 +1,7 @@
 package mask
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
@@ -23,17 +24,32 @@ type Result struct {
 	found   map[string]bool   // the secrets of the object
 	// inCopies are the further secrets of its copies, which may be earlier versions.
 	inCopies map[string]bool
+	files    []string // decoded texts that were masked whole for a secret in them
 }
 
 // MaxDepth is the maximum nesting that is shown. YAML indents every line by its depth, so without a limit, 60 KB could
 // become a text of 100 MB.
 const MaxDepth = 100
 
-// Object masks the secrets in a tree of maps, lists and scalars from encoding/json, and returns it. It changes v.
-func Object(v any, o Options) (any, Result) { return maskTree(v, o, nil) }
+// Object masks the secrets in a tree of maps, lists and scalars from encoding/json, and their copies in it. It changes v,
+// and returns it.
+func Object(v any, o Options) (any, Result) {
+	v, w := maskTree(v, o, nil)
 
-func maskTree(v any, o Options, seen *memo) (any, Result) {
-	w := walker{o: o, seen: seen, room: maxUnpacked, secrets: map[string]bool{}, named: map[string]bool{}, Result: Result{decoded: map[string]string{}}}
+	if o.Reveal != Everything && (w.hasSecrets() || !o.Known.IsEmpty()) {
+		known := cmp.Or(o.Known, &Masker{})
+		known.learnFrom(v, w)
+		v = w.maskCopies(v, known)
+	}
+
+	return v, w.Result
+}
+
+func (r *Result) hasSecrets() bool { return len(r.found)+len(r.inCopies)+len(r.files) > 0 }
+
+// maskTree masks each secret where the rules find it.
+func maskTree(v any, o Options, seen *memo) (any, *walker) {
+	w := &walker{o: o, seen: seen, room: maxUnpacked, secrets: map[string]bool{}, named: map[string]bool{}, Result: Result{decoded: map[string]string{}}}
 	v = w.value(v, &place{})
 	w.known, w.found, w.secrets = w.secrets, w.secrets, map[string]bool{}
 	for _, mask := range w.copies {
@@ -43,7 +59,7 @@ func maskTree(v any, o Options, seen *memo) (any, Result) {
 		mask()
 	}
 	w.inCopies = w.secrets
-	return v, w.Result
+	return v, w
 }
 
 // walker masks a tree.
@@ -60,6 +76,8 @@ type walker struct {
 	// known are the secrets of the object itself. It is set while copies are examined. These secrets can be revealed in
 	// the object, but stay masked in the copies.
 	known map[string]bool
+
+	examined map[string][]examined // by their results
 	Result
 }
 
@@ -173,7 +191,9 @@ func (w *walker) elements(list []any, p *place) {
 			list[i] = w.secret(e, at)
 		case from > 0:
 			w.secrets[s[from:]] = true
-			if !w.shown(at.path()) {
+			if w.shown(at.path()) {
+				w.noteRevealed(s)
+			} else {
 				list[i] = s[:from] + w.o.Mark(s[from:])
 			}
 		case len(given[len(p.command)+i]) > 0:
@@ -320,7 +340,10 @@ func (w *walker) data(v any, p *place, top, encoded bool) any {
 		w.secrets[s], w.secrets[plain] = true, true
 		if !w.shownData(name, top) {
 			m[k] = w.mark(plain, encoded)
-		} else if encoded && plain != "" && readable(plain) {
+			continue
+		}
+		w.noteRevealed(s)
+		if encoded && plain != "" && readable(plain) {
 			w.decoded[s] = plain
 		}
 	}
@@ -345,13 +368,15 @@ func (w *walker) whole(v any, name string) any {
 		return nil
 	}
 	s, ok := v.(string)
-	if ok {
-		w.secrets[s] = true
-	} else if b, err := json.Marshal(v); err == nil {
+	if !ok {
+		b, _ := json.Marshal(v) // it was decoded
 		s = string(b)
 	}
+	if ok || only(s, digits) {
+		w.secrets[s] = true
+	}
 	if w.shown(name) {
-		return v
+		return w.noteRevealed(v)
 	}
 	return w.o.Mark(s)
 }
@@ -402,15 +427,18 @@ func (w *walker) text(s string, p *place) any {
 		return w.release(r, p)
 	}
 	if b, ok := unpack(s, &w.room); ok && (p.ofSecret || w.room <= 0 || len(text(b, scope{room: &w.room, level: 1, err: w.o.Err})) > 0) {
+		if len(b) <= maxSeen {
+			w.files = append(w.files, b)
+		}
 		if w.shownWhole(p) {
-			return s
+			return w.noteRevealed(s)
 		}
 		return w.mark(s, p.in != nil && p.in.name != "data" && !p.in.notes) // in other fields, text in base64 represents bytes
 	}
 	spans := search(s, scope{ofSecret: p.ofSecret, room: &w.room, err: w.o.Err})
 	if len(spans) == 0 && p.ofSecret && slices.Contains(copies, p.name) && !plainValue(s) && !holdsSecret(s) {
 		if w.shownWhole(p) {
-			return s
+			return w.noteRevealed(s)
 		}
 		return w.o.Mark(s)
 	}

@@ -1,6 +1,7 @@
 package mask
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"net/url"
@@ -13,31 +14,25 @@ import (
 // masked in the others, whatever it is called there. Helm, for example, makes Secrets out of values with any name.
 func Related(objects []any, o Options) {
 	k := known{o: o, whole: map[string]bool{}}
+	all := cmp.Or(o.Known, &Masker{})
+	walkers := make([]*walker, len(objects))
 	for i := range objects {
-		masked, r := Object(objects[i], o)
-		objects[i] = masked
-		for s := range r.found {
+		objects[i], walkers[i] = maskTree(objects[i], o, nil)
+		all.learnFrom(objects[i], walkers[i])
+		for s := range walkers[i].found {
 			k.add(s)
 		}
 	}
-	slices.SortFunc(k.parts, func(a, b string) int { return len(b) - len(a) }) // one secret can contain another
-	var marks []string
-	for _, s := range k.parts {
-		marks = append(marks, s, o.Mark(s))
-	}
-	k.replacer = strings.NewReplacer(marks...)
-	for i := range objects {
-		objects[i] = k.mask(objects[i], false)
+	for i, w := range walkers {
+		objects[i] = w.maskCopies(k.mask(objects[i], false), all)
 	}
 }
 
-// known are secrets that are recognised by their values.
+// known recognises the fields from which Secrets were made, also if they are too short to be searched for.
 type known struct {
-	o        Options
-	whole    map[string]bool // masked if nothing else is in a field; true for words, which can also be names
-	parts    []string        // masked wherever they appear
-	texts    []string        // longer ones, such as files; a value that occurs in one of them is masked
-	replacer *strings.Replacer
+	o     Options
+	whole map[string]bool // masked if nothing else is in a field; true for words, which can also be names
+	texts []string        // longer ones, such as files; a value that occurs in one of them is masked
 }
 
 // inside finds the passwords in the URLs and the files of registries that Secrets contain.
@@ -74,11 +69,8 @@ func (k *known) one(s string) {
 		if len(s) < 4 || plainValue(s) { // too common to be recognised
 			continue
 		}
-		if k.whole[s] = only(s, lower+"-."); len(s) >= 8 && !k.whole[s] {
-			k.parts = append(k.parts, s)
-			if strings.ContainsAny(s, "\n:=") {
-				k.texts = append(k.texts, s)
-			}
+		if k.whole[s] = only(s, lower+"-."); len(s) >= 8 && strings.ContainsAny(s, "\n:=") {
+			k.texts = append(k.texts, s)
 		}
 	}
 	if !strings.ContainsAny(s, "\n:=") {
@@ -120,7 +112,7 @@ func (k *known) mask(v any, named bool) any {
 		if word, ok := k.whole[strings.TrimSpace(v)]; ok && !(word && named) || !named && k.inText(strings.TrimSpace(v)) {
 			return k.o.Mark(v)
 		}
-		return k.replacer.Replace(v)
+		return v
 	}
 	if b, err := json.Marshal(v); err == nil { // a number
 		if _, ok := k.whole[string(b)]; ok {

@@ -92,8 +92,8 @@ func restoreMap(edited, shown, full map[string]any, path string) (any, error) {
 	return out, nil
 }
 
-// restoreList finds the original of each element: an equal one or, if the number of elements has not changed, the one
-// with the same index.
+// restoreList finds the original of each element: an equal one, the only one that has its masks or, if the number of
+// elements has not changed, the one with the same index.
 func restoreList(edited, shown, full []any, path string) (any, error) {
 	used := make([]bool, len(shown))
 	from := make([]int, len(edited))
@@ -116,6 +116,15 @@ func restoreList(edited, shown, full []any, path string) (any, error) {
 			next = from[i] + 1
 		}
 	}
+	owners := maskOwners(shown, used)
+	for i, e := range edited {
+		if from[i] >= 0 {
+			continue
+		}
+		if j, ok := owners[marks.FindString(fmt.Sprint(e))]; ok && j >= 0 && !used[j] && keepsSecret(e, shown[j]) {
+			from[i], used[j] = j, true
+		}
+	}
 	out := make([]any, len(edited))
 	for i, e := range edited {
 		if from[i] < 0 && len(edited) == len(shown) && !used[i] {
@@ -131,6 +140,34 @@ func restoreList(edited, shown, full []any, path string) (any, error) {
 		}
 	}
 	return out, nil
+}
+
+// keepsSecret is false for an element whose new name no longer says that its value is secret.
+func keepsSecret(edited, shown any) bool {
+	nameOf := func(element any) string {
+		fields, _ := element.(map[string]any)
+		name, _ := fields["name"].(string)
+		return name
+	}
+	return nameOf(edited) == nameOf(shown) || secretVariable(nameOf(edited))
+}
+
+// maskOwners returns for each mask the unused element that has it, or -1 if several have.
+func maskOwners(shown []any, used []bool) map[string]int {
+	owners := map[string]int{}
+	for j, element := range shown {
+		if used[j] {
+			continue
+		}
+		for _, mark := range marks.FindAllString(fmt.Sprint(element), -1) {
+			if owner, taken := owners[mark]; taken && owner != j {
+				owners[mark] = -1
+			} else {
+				owners[mark] = j
+			}
+		}
+	}
+	return owners
 }
 
 // Number numbers the masks in a text for editing, so that equal ones can be distinguished.
@@ -168,8 +205,8 @@ type hidden struct {
 }
 
 // RestoreText puts the masked parts back into an edited text. shown is full with its secrets masked and the masks
-// numbered. Lines may have been moved, but the text before a mask in its line must be unchanged. A mask without its
-// number is accepted if it is unambiguous.
+// numbered. Anything around a mask may have changed, but it must not have been copied, or moved to where its value would
+// be readable. A mask without its number is accepted if the text before it in its line tells which is meant.
 func RestoreText(edited, shown, full string) (string, error) {
 	if edited == shown {
 		return full, nil
@@ -192,22 +229,51 @@ func RestoreText(edited, shown, full string) (string, error) {
 			differ[p] = differ[p] || h.content != at[p][0].content
 		}
 	}
+	byMark := map[string][]*hidden{}
+	for i := range parts {
+		byMark[parts[i].mark] = append(byMark[parts[i].mark], &parts[i])
+	}
 	var b strings.Builder
+	var displaced []span // in b
 	from := 0
 	for _, m := range marks.FindAllStringIndex(edited, -1) {
 		p := place{edited[m[0]:m[1]], Unnumber(lineBefore(edited, m[0]))}
 		for len(at[p]) > 0 && at[p][0].used {
 			at[p] = at[p][1:]
 		}
-		if differ[p] || len(at[p]) == 0 {
+		b.WriteString(edited[from:m[0]])
+		var h *hidden
+		switch only := byMark[p.mark]; {
+		case len(at[p]) > 0 && !differ[p]:
+			h = at[p][0]
+		case len(only) == 1 && !only[0].used:
+			h = only[0]
+			displaced = append(displaced, span{b.Len(), b.Len() + len(h.content)})
+		default:
 			return "", errMoved
 		}
-		at[p][0].used = true
-		b.WriteString(edited[from:m[0]] + at[p][0].content)
+		h.used = true
+		b.WriteString(h.content)
 		from = m[1]
 	}
 	b.WriteString(edited[from:])
+	if exposes(b.String(), displaced, full) {
+		return "", errMoved
+	}
 	return b.String(), nil
+}
+
+// exposes reports whether a value is readable in a restored text that was not in the original. One that only its object
+// shows to be secret is readable in both.
+func exposes(restored string, values []span, original string) bool {
+	if len(values) == 0 {
+		return false
+	}
+	before, masked := Text(original), withCopies(restored, find(restored, maxUnpackedText))
+	return slices.ContainsFunc(values, func(p span) bool {
+		value := restored[p.from:p.to]
+		return !slices.ContainsFunc(masked, p.overlaps) && strings.Count(before, value) < strings.Count(original, value)
+	})
 }
 
 // hiddenIn compares a text with its masked version. ok is false if the two do not match.

@@ -44,7 +44,7 @@ func (w *walker) parts(s string, spans []span, p *place) string {
 		return s
 	}
 	path, n := p.path(), len(spans)
-	var hidden []span
+	var hidden, revealed []span
 	for i, x := range spans {
 		secret, name := s[x.from:x.to], path
 		if n > 1 {
@@ -53,11 +53,12 @@ func (w *walker) parts(s string, spans []span, p *place) string {
 		if w.o.Reveal != Everything && (i >= 1000 || w.isKnown(secret)) {
 			w.Masked = true
 		} else if w.secrets[secret] = true; w.shown(name) {
+			revealed = append(revealed, x)
 			continue
 		}
 		hidden = append(hidden, x)
 	}
-	return replace(s, hidden, &w.o)
+	return w.note(replace(s, hidden, &w.o), examined{s, hidden, revealed})
 }
 
 // shownWhole is like shown for a text whose secrets cannot be distinguished. A copy of the object is not revealed,

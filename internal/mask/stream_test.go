@@ -27,7 +27,8 @@ func TestStreamLines(t *testing.T) {
 		"inner list":   {`{"body":"{\"passwords\":[\"x\",\"y\"],\"a\":\"b\"}"}`, `{"body":"{\"passwords\":[\"#\",\"#\"],\"a\":\"b\"}"}`},
 		"cut list":     {`{"passwords":["x","y`, `{"passwords":["#","#`},
 		"cut field":    {`{"password":"hunter`, `{"password":"#`},
-		"no secrets":   {`{"key":"order","tokens_used":"12","password":"","secretName":"db","msg":"password: \"a\""}`, `{"key":"order","tokens_used":"12","password":"","secretName":"db","msg":"password: \"a\""}`},
+		"no secrets":   {`{"key":"order","tokens_used":"12","password":"","secretName":"db"}`, `{"key":"order","tokens_used":"12","password":"","secretName":"db"}`},
+		"in a message": {`{"msg":"password: \"a\""}`, `{"msg":"password: \"#\""}`},
 		"token":        {"a " + jwt[:30] + "\x1b[31m" + jwt[30:] + "\x1b[0m b", "a #\x1b[0m b"},
 	} {
 		var m Stream

@@ -3,7 +3,6 @@ package mask
 import (
 	"encoding/base64"
 	"strings"
-	"unsafe"
 )
 
 // minToken is the minimum length of a run of token characters that is examined, in bytes. It is that of the second half
@@ -192,32 +191,19 @@ func endOfKey(s string, spans []span) []span {
 	return append(spans, span{from, to})
 }
 
-// Stream masks the log of one container, line by line: tokens, fields of JSON whose name suggests a secret, and private
-// keys, which span several lines. The zero Stream is ready to use.
-type Stream struct {
-	left    int             // how many more lines of a private key may follow
-	column  int             // where they begin, because a logger may prefix each line
-	began   bool            // a line has been read
-	foreign bool            // a line that does not belong to the key came in between
-	names   map[string]bool // whether the names of fields suggest a secret
+// keyLines follows a private key through the lines of a log.
+type keyLines struct {
+	left    int  // how many more lines of a private key may follow
+	column  int  // where they begin, because a logger may prefix each line
+	began   bool // a line has been read
+	foreign bool // a line that does not belong to the key came in between
 }
 
 // maxKeyLines is the maximum length of a private key whose end was never logged.
 const maxKeyLines = 200
 
-// Line masks one line. If there is nothing to mask, it returns b itself and does not allocate.
-func (m *Stream) Line(b []byte) []byte {
-	s := unsafe.String(unsafe.SliceData(b), len(b)) // not kept
-	plain, cuts := undisguised(s)
-	spans := disguised(m.find(plain), cuts)
-	if len(spans) == 0 {
-		return b
-	}
-	return []byte(replace(s, spans, &Options{}))
-}
-
-// find returns the secrets in one line.
-func (m *Stream) find(s string) []span {
+// find returns the part of a key in the next line.
+func (m *keyLines) find(s string) (spans []span) {
 	if !m.began {
 		m.began = true
 		from := lastWord(s)
@@ -226,7 +212,6 @@ func (m *Stream) find(s string) []span {
 			m.left, m.column = maxKeyLines, from
 		}
 	}
-	spans := m.fields(s, tokens(s, nil))
 	if m.left > 0 {
 		key, _, ended := strings.Cut(s, pemEnd)
 		if m.left--; ended {
@@ -251,7 +236,7 @@ func (m *Stream) find(s string) []span {
 
 // ofKey reports whether a line may belong to the private key that is being logged, and where its part of the key
 // begins.
-func (m *Stream) ofKey(s string) (from int, ok bool) {
+func (m *keyLines) ofKey(s string) (from int, ok bool) {
 	s = strings.TrimRight(s, " \t\r")
 	from = lastWord(s)
 	word := s[from:]

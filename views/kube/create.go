@@ -116,7 +116,7 @@ func duplicate(env *views.Env, of pane.Object, name string) tea.Cmd {
 		forCopy(u)
 		u.SetName(name)
 		full := visible(u.Object)
-		shown, _ := mask.Object(visible(full), mask.Options{})
+		shown, _ := mask.Object(visible(full), mask.Options{Known: mask.Knowing(full)})
 		text, err := yamltext.Marshal(shown)
 		return string(text), full, err
 	})

@@ -68,15 +68,16 @@ func fetchYAML(ctx context.Context, env *views.Env, o pane.Object, reveal string
 	}
 	views.Formatting(ctx)
 	entries := changes.Entries(u.Object)
+	var known *mask.Masker
 	if !document.Shows(ctx, managed) {
 		u.SetManagedFields(nil)
 		if notes := u.GetAnnotations(); notes[corev1.LastAppliedConfigAnnotation] != "" {
+			known = mask.Knowing(u.Object) // the copy may have an earlier password
 			delete(notes, corev1.LastAppliedConfigAnnotation)
 			u.SetAnnotations(notes)
 		}
 	}
-	maskRepeatedInStatus(u.Object)
-	tree, r := mask.Object(u.Object, mask.Options{Reveal: reveal, Err: ctx.Err})
+	tree, r := mask.Object(u.Object, mask.Options{Reveal: reveal, Err: ctx.Err, Known: known})
 	if ctx.Err() != nil {
 		return document.Page{}, nil
 	}
@@ -90,19 +91,6 @@ func fetchYAML(ctx context.Context, env *views.Env, o pane.Object, reveal string
 		page.Beside, err = ownersBeside(note+string(data), entries, env.AsOf())
 	}
 	return page, err
-}
-
-// maskRepeatedInStatus hides the passwords of a spec that a container or a controller has quoted.
-func maskRepeatedInStatus(object map[string]any) {
-	status, ok := object["status"].(map[string]any)
-	if !ok {
-		return
-	}
-
-	var masker mask.Masker
-	delete(object, "status") // its own secrets can be revealed
-	masker.Learn(object)
-	object["status"] = masker.LearnedIn(status)
 }
 
 // ownersBeside returns who wrote the field in each line of a YAML text, and how long ago.
