@@ -14,8 +14,10 @@ type Line struct {
 	Time   time.Time   // zero if unknown
 	Prefix []draw.Span // name of the pod or container; may be shared by many lines
 	Text   string      // untrusted; it becomes safe when it is drawn
-	Style  theme.Style // replaces the colours of the text, unless it is Default
-	Marker bool        // a separator that is not part of the log, with Text or else Time as its caption; it matches every filter
+	// Unmasked is Text before its secrets were masked, if it had any. This package never shows or searches it.
+	Unmasked string
+	Style    theme.Style // replaces the colours of the text, unless it is Default
+	Marker   bool        // a separator that is not part of the log, with Text or else Time as its caption; it matches every filter
 
 	// The distances to the neighbours in its record, or 0. Lines of other containers may stand between them.
 	above, below uint32
@@ -39,7 +41,7 @@ func (l *Line) Continues() bool { return l.above > 0 }
 // size returns the approximate size of the line in memory, in bytes.
 func (l *Line) size() int {
 	const line = 96
-	return line + len(l.Text)
+	return line + len(l.Text) + len(l.Unmasked)
 }
 
 // Ring keeps the newest lines of a log, up to a number of lines and bytes. Every line has a permanent sequence number,

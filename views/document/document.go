@@ -273,7 +273,7 @@ func (d *Document) Update(msg any) tea.Cmd {
 		_ = d.SetFilter(sought) // it is a plain word
 	}
 	if d.fresh && r.reveal != "" {
-		d.fresh, d.hideAt = false, d.Env.Now().Add(revealFor)
+		d.fresh, d.hideAt = false, d.Env.Now().Add(RevealFor)
 		d.unwrap = !d.view.Wrapped()
 		d.view.SetWrap(true)
 		d.view.Show(r.from[0], r.from[1])

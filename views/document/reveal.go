@@ -17,8 +17,11 @@ import (
 	"fathom/watchers/etcd/keys"
 )
 
-// revealFor is how long a revealed value stays visible.
-const revealFor = 30 * time.Second
+// RevealFor is how long a revealed value stays visible.
+const RevealFor = 30 * time.Second
+
+// NoRevealInReadOnly answers a key that would reveal something.
+const NoRevealInReadOnly = "masked values cannot be revealed in read-only mode"
 
 const revealIntent keymap.Intent = "text.reveal"
 
@@ -31,7 +34,7 @@ func RevealKey() views.Key {
 func (d *Document) revealNext() tea.Cmd {
 	switch {
 	case d.Env.Cluster.ReadOnly():
-		return views.Toast("masked values cannot be revealed in read-only mode", true)
+		return views.Toast(NoRevealInReadOnly, true)
 	case len(d.names) == 0:
 		return views.Toast("nothing is masked here", false)
 	}

@@ -114,7 +114,7 @@ func (l *savedLog) advance() error {
 	}
 
 	at, text := splitOptionalTimestamp(line)
-	l.line.Text = string(l.secrets.Line(text))
+	l.line.Text = string(l.line.masked(&l.secrets, text))
 	if !l.stamped {
 		l.line.Text = string(line[:len(line)-len(text)]) + l.line.Text
 	}

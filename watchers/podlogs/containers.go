@@ -58,13 +58,14 @@ func listContainers(ctx context.Context, hub *watchers.Hub, pod string, opt SetO
 
 	list.state = list.state.With(pods.State.Gap("pods"))
 
+	var selected []*kinds.PodRow
 	for _, row := range pods.All() {
 		pod := row.(*kinds.PodRow)
 		if !selector.Matches(pod.Labels) {
 			continue
 		}
 
-		list.pods++
+		selected = append(selected, pod)
 		names := podContainers(pod)
 
 		for _, name := range names {
@@ -73,6 +74,11 @@ func listContainers(ctx context.Context, hub *watchers.Hub, pod string, opt SetO
 				restarted: pod.Restarts > 0, only: len(names) == 1, ready: pod.Class == kinds.PodRunning, unscheduled: pod.Node == "",
 			})
 		}
+	}
+
+	list.pods = len(selected)
+	if err := learnPods(ctx, hub, opt, selected); err != nil {
+		return list, fmt.Errorf("reading the pods' specs, to mask their secrets: %w", err)
 	}
 
 	return list, nil

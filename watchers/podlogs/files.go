@@ -119,6 +119,7 @@ func (s *Stream) readFile(ctx context.Context, p *logPart, file string, tail int
 	opened, _ := f.Stat()
 	s.setState(p, feed.State{Phase: feed.Live, Since: time.Now(), Why: "read from this node's disk"})
 	r := &fileReader{Reader: bufio.NewReaderSize(f, 2*MaxLine), line: Line{Namespace: s.opt.Namespace, Pod: s.opt.Pod, Container: p.name, Only: s.only()}}
+	r.secrets.Known = s.opt.Masker
 	if s.opt.Since > 0 {
 		r.since = time.Now().Add(-s.opt.Since)
 	}
@@ -169,7 +170,7 @@ func (r *fileReader) lines(tail int64) (lines []Line, more bool) {
 			words := mask.WholeWords(r.own)
 			r.own, r.line.Cut = words, r.line.Cut+len(r.own)-len(words)
 		}
-		if r.line.Time, r.line.Text = at, string(r.secrets.Line(r.own)); ok && !at.Before(r.since) {
+		if r.line.Time, r.line.Text = at, string(r.line.masked(&r.secrets, r.own)); ok && !at.Before(r.since) {
 			lines = append(lines, r.line)
 		}
 		if r.own, r.line.Cut = r.own[:0], 0; tail > 0 && int64(len(lines)) > tail {

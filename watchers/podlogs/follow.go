@@ -53,7 +53,11 @@ type follower struct {
 // follow reads a container's log until the container is gone for good.
 func (s *Stream) follow(ctx context.Context, p *logPart) {
 	f := &follower{s: s, p: p, pos: &logPosition{}}
-	if pod, err := s.pod(ctx); err == nil {
+	pod, err := s.pod(ctx)
+	if s.opt.afterRead != nil {
+		s.opt.afterRead(ctx)
+	}
+	if err == nil {
 		c := containerIn(pod, p.name)
 		if s.opt.Previous && c.restarts == 0 && c.last == nil {
 			s.finish(p, "")
@@ -280,7 +284,7 @@ func (f *follower) stream(ctx context.Context, o *corev1.PodLogOptions) error {
 func (f *follower) read(ctx context.Context, body io.Reader, again bool) error {
 	s, p, pos := f.s, f.p, f.pos
 	r, only := newLineReader(body), s.only()
-	r.unfinished = &p.unfinished
+	r.unfinished, pos.secrets.Known = &p.unfinished, s.opt.Masker
 	defer p.unfinished.Store(0)
 	var batch lineBatch
 	for fresh := again; ; { // fresh: the stream was reopened and has brought nothing new yet
@@ -315,7 +319,8 @@ func (f *follower) read(ctx context.Context, body io.Reader, again bool) error {
 		}
 		pos.say(at, text)
 
-		next, masked := Line{Namespace: s.opt.Namespace, Pod: s.opt.Pod, Container: p.name, Time: at, Cut: cut, Only: only}, pos.secrets.Line(text)
+		next := Line{Namespace: s.opt.Namespace, Pod: s.opt.Pod, Container: p.name, Time: at, Cut: cut, Only: only}
+		masked := next.masked(&pos.secrets, text)
 		if at.IsZero() && isKubeletError(string(masked), r.open, !pos.last.IsZero()) {
 			next.Time, next.Note = time.Now(), true
 			masked = []byte(kubeletNote(p.name, string(masked)))

@@ -9,7 +9,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 
 	"fathom/cluster/typed"
@@ -18,6 +17,9 @@ import (
 	"fathom/watchers/kinds"
 )
 
+// podTimeout limits a read of a pod.
+const podTimeout = 5 * time.Second
+
 // podReader reads a pod for all followers of its containers. Concurrent callers share one request.
 type podReader struct {
 	mu    sync.Mutex
@@ -25,7 +27,13 @@ type podReader struct {
 	pod   *corev1.Pod
 	err   error
 
-	isLearned bool
+	learned podVersion
+}
+
+// podVersion tells the pods and the specs that one name has had. Only debug containers are ever added.
+type podVersion struct {
+	uid        types.UID
+	containers int
 }
 
 // pod returns the current pod.
@@ -37,13 +45,15 @@ func (s *Stream) pod(ctx context.Context) (*corev1.Pod, error) {
 		return r.pod, r.err
 	}
 	r.asked = time.Now()
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, podTimeout)
 	defer cancel()
 	r.pod, r.err = typed.CoreV1(s.kube).Pods(s.opt.Namespace).Get(ctx, s.opt.Pod, metav1.GetOptions{})
-	if r.err == nil && s.opt.Masker != nil && !r.isLearned {
-		fields, _ := runtime.DefaultUnstructuredConverter.ToUnstructured(r.pod) // every API type converts
-		s.opt.Masker.Learn(fields)
-		r.isLearned = true
+	if r.err != nil || s.opt.Masker == nil {
+		return r.pod, r.err
+	}
+	if version := (podVersion{r.pod.UID, len(containerNames(r.pod))}); version != r.learned {
+		kinds.LearnPod(s.opt.Masker, r.pod)
+		r.learned = version
 	}
 	return r.pod, r.err
 }

@@ -50,7 +50,7 @@ func (q *lineQueue) put(l Line) {
 
 func (q *lineQueue) add(l Line) {
 	for q.full() && !q.lossless {
-		q.bytes -= len(q.lines[q.head].Text)
+		q.bytes -= q.lines[q.head].size()
 		q.lines[q.head] = Line{}
 		q.head++
 		q.dropped++
@@ -61,7 +61,7 @@ func (q *lineQueue) add(l Line) {
 		q.lines, q.head = q.lines[:n], 0
 	}
 	q.lines = append(q.lines, l)
-	q.bytes += len(l.Text)
+	q.bytes += l.size()
 }
 
 // putWait is like put for several lines, but first waits for room, unless the queue is unattended. It returns false if ctx has ended.
@@ -112,7 +112,7 @@ func (q *lineQueue) drainUntil(out []Line, end time.Time) []Line {
 	from := q.head
 	for ; len(out) < cap(out) && q.head < len(q.lines) && !q.lines[q.head].order.After(end); q.head++ {
 		out = append(out, q.lines[q.head])
-		q.bytes -= len(q.lines[q.head].Text)
+		q.bytes -= q.lines[q.head].size()
 	}
 	clear(q.lines[from:q.head])
 	if q.head == len(q.lines) {

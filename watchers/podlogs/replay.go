@@ -12,6 +12,7 @@ import (
 
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
+	"fathom/internal/mask"
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
@@ -117,7 +118,7 @@ func (r *Replay) openLogs(ctx context.Context, containers []listedContainer, fou
 		}
 
 		names := Line{Namespace: c.namespace, Pod: c.pod, Container: c.name, Only: c.only || r.opt.Container != ""}
-		log := &savedLog{line: names, previous: r.opt.Previous}
+		log := &savedLog{line: names, previous: r.opt.Previous, secrets: mask.Stream{Known: r.opt.Masker}}
 
 		switch err := log.open(ctx, ArchiveOf(r.hub), tail, since); {
 		case err == nil:

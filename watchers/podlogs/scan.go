@@ -205,18 +205,19 @@ func (s *Scan) readRun(ctx context.Context, job scanJob, alreadyRead time.Time) 
 	}
 
 	var stopped error
-	skipped, err := job.read(ctx, job.logRequest, func(at time.Time, text string, cut int) bool {
-		if start.IsZero() && !at.IsZero() {
-			if start = at; start.Equal(alreadyRead) {
+	skipped, err := job.read(ctx, job.logRequest, func(read *Line) bool {
+		if start.IsZero() && !read.Time.IsZero() {
+			if start = read.Time; start.Equal(alreadyRead) {
 				stopped = errNoPreviousRun
 				return false
 			}
 		}
 
-		line.Time, line.Text, line.Cut = at, text, cut
+		line.Time, line.Cut = read.Time, read.Cut
+		line.Text, line.Unmasked = read.Text, read.Unmasked
 		sieve.add(line)
 
-		if bytes += int64(len(text) + cut + 1); bytes >= progressStep {
+		if bytes += int64(len(read.Text) + read.Cut + 1); bytes >= progressStep {
 			if report(); s.advanced != nil {
 				s.advanced(ctx, s.Covered().Bytes)
 			}

@@ -94,7 +94,7 @@ func (s *Search) keep(record []Line) {
 
 	s.lines, s.changed = append(s.lines, record...), true
 	for i := range record {
-		s.bytes += len(record[i].Text)
+		s.bytes += record[i].size()
 	}
 
 	if len(s.lines) > 2*maxFoundLines || s.bytes > 2*maxFoundBytes {
@@ -112,7 +112,7 @@ func (s *Search) sortAndTrim() {
 			break
 		}
 
-		s.bytes -= len(line.Text)
+		s.bytes -= line.size()
 		s.dropped, s.partial = line.order, true
 	}
 

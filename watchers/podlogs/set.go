@@ -44,7 +44,7 @@ type SetOptions struct {
 	OnlyNew   bool                // as in Options, for the pods that are there at first
 	Lossless  bool                // as in Options; the tail is then each container's
 	Repeat    bool                // a Replay does not end, but starts over; for the demo
-	Masker    *mask.Masker        // as in Options, where a single pod is read
+	Masker    *mask.Masker        // as in Options; the values of each pod are masked in all logs
 }
 
 // Set reads the logs of many pods in the order of time. All of its maps have pods by namespace/name. Pods join the set when they start, and leave it when they
@@ -192,6 +192,8 @@ func (s *Set) add(room int) {
 	if tail > 0 && first && !s.opt.Lossless {
 		tail = max(tail/int64(max(1, min(len(next), maxSetStreams))), 20)
 	}
+	reads, added := newFirstReads()
+	defer added()
 	for _, pod := range next {
 		containers := podContainers(pod)
 		if s.opt.Container != "" {
@@ -208,10 +210,10 @@ func (s *Set) add(room int) {
 		}
 		room -= len(containers)
 		o := Options{Namespace: pod.Namespace, Pod: pod.Name, Containers: containers, Previous: s.opt.Previous, Since: s.opt.Since, Tail: tail}
-		o.Lossless, o.checks = s.opt.Lossless, s.checks
+		o.Lossless, o.checks, o.Masker = s.opt.Lossless, s.checks, s.opt.Masker
 		switch {
 		case first:
-			o.OnlyNew = s.opt.OnlyNew
+			o.OnlyNew, o.afterRead = s.opt.OnlyNew, reads.join()
 		case waited[name]:
 			o.Tail, o.Since = -1, time.Second
 			s.note(pod, fmt.Sprintf("now following %s (previously skipped: stream limit reached)", pod.Name))

@@ -43,13 +43,15 @@ type Options struct {
 	// Health returns whether the server responds, because a server that hangs does not end its log streams. If nil, the
 	// hub's heartbeat is used.
 	Health func() watchers.Health
-	// Masker learns the pod, if that is read. It may be nil.
+	// Masker learns the pod, and its values are masked in the lines. It may be nil.
 	Masker *mask.Masker
 
 	checks flowcontrol.RateLimiter // spaces the checks of silent streams; the pods of a [Set] share it
+	// afterRead is called when the pod has been read, and before its logs are. It may be nil.
+	afterRead func(context.Context)
 }
 
-// Line is one line of a log. Text is untrusted. The line end and the server's timestamp have been removed.
+// Line is one line of a log. Text is untrusted, and its secrets are masked. The line end and the server's timestamp have been removed.
 type Line struct {
 	Context string // set by whoever merges the logs of several clusters
 
@@ -57,9 +59,11 @@ type Line struct {
 
 	Time time.Time // zero if the server sent none
 	Text string
-	Cut  int  // bytes that were cut because the line was longer than MaxLine
-	Note bool // Text is not from the log but a message from fathom, such as a reconnect or the end of a container
-	Only bool // no other container of the pod is read
+	// Unmasked is the text as it was written, if that differs. It is only for revealing it on screen.
+	Unmasked string
+	Cut      int  // bytes that were cut because the line was longer than MaxLine
+	Note     bool // Text is not from the log but a message from fathom, such as a reconnect or the end of a container
+	Only     bool // no other container of the pod is read
 
 	Continues bool // it belongs to the record of its container's line before it; see [logline.Grouper]
 

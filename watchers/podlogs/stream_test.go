@@ -202,7 +202,7 @@ func testLogsWithoutTokens(t *testing.T) {
 	for _, l := range lines {
 		got = append(got, l.Text)
 	}
-	want := []string{fmt.Sprintf("login with <masked, %d bytes>", len(token)), "-----BEGIN PRIVATE KEY-----", "<masked, 8 bytes>", "-----END PRIVATE KEY-----", "password=seen"}
+	want := []string{fmt.Sprintf("login with <masked, %d bytes>", len(token)), "-----BEGIN PRIVATE KEY-----", "<masked, 8 bytes>", "-----END PRIVATE KEY-----", "password=<masked, 4 bytes>"}
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}

@@ -57,11 +57,12 @@ func TellingContainer(pod *corev1.Pod, now time.Time) (name string, previous boo
 	return name, previous, crashed
 }
 
-// Tail returns the last n lines of a container's log. The user has not asked to see this log, so passwords are masked
-// in it too, and not only tokens and keys in a known format. A note among the lines is an error of the kubelet.
+// Tail returns the last n lines of a container's log. It also masks what [mask.KnownIn] ctx has learned.
+// A note among the lines is an error of the kubelet.
 func Tail(ctx context.Context, h *watchers.Hub, namespace, pod, container string, previous bool, n int64) ([]Line, error) {
 	if archive := ArchiveOf(h); archive != nil {
 		log := savedLog{line: Line{Namespace: namespace, Pod: pod, Container: container}, previous: previous}
+		log.secrets.Known = mask.KnownIn(ctx)
 		return log.readTail(ctx, archive, n)
 	}
 
@@ -76,7 +77,7 @@ func Tail(ctx context.Context, h *watchers.Hub, namespace, pod, container string
 	}
 	defer body.Close()
 	var lines []Line
-	var secrets mask.Stream
+	secrets := mask.Stream{Known: mask.KnownIn(ctx)}
 	limited := &io.LimitedReader{R: body, N: maxTail + 1}
 	for r := newLineReader(limited); ; {
 		line, cut, err := r.next()

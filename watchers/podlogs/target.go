@@ -50,8 +50,8 @@ type logRequest struct {
 	tail     int64 // all lines unless positive
 }
 
-// lineFunc takes a masked line, and returns false to end the read.
-type lineFunc func(at time.Time, text string, cut int) bool
+// lineFunc takes the time and the texts of a line, and returns false to end the read.
+type lineFunc func(*Line) bool
 
 // Check returns an error if the pods cannot be listed, or none of them has the chosen container.
 func (t *Target) Check(ctx context.Context) error {
@@ -136,11 +136,11 @@ func (t *Target) readFile(r logRequest, take lineFunc) error {
 	}
 	defer file.Close()
 
-	reader := &fileReader{Reader: bufio.NewReaderSize(file, 2*MaxLine), since: r.since}
+	reader := &fileReader{Reader: bufio.NewReaderSize(file, 2*MaxLine), since: r.since, secrets: mask.Stream{Known: t.Pods.Masker}}
 	for {
 		lines, _ := reader.lines(r.tail)
 		for _, line := range lines {
-			if !take(line.Time, line.Text, line.Cut) {
+			if !take(&line) {
 				return nil
 			}
 		}
@@ -155,6 +155,7 @@ func (t *Target) readFile(r logRequest, take lineFunc) error {
 
 func (t *Target) readArchive(ctx context.Context, r logRequest, take lineFunc) (skipped int64, err error) {
 	log := savedLog{line: Line{Namespace: r.namespace, Pod: r.pod, Container: r.name}, previous: r.previous}
+	log.secrets.Known = t.Pods.Masker
 	if err := log.open(ctx, ArchiveOf(t.Hub), r.tail, r.since); err != nil {
 		return 0, err
 	}
@@ -165,7 +166,7 @@ func (t *Target) readArchive(ctx context.Context, r logRequest, take lineFunc) (
 		if errors.Is(err, io.EOF) {
 			return log.skipped, nil
 		}
-		if err != nil || !take(log.line.Time, log.line.Text, log.line.Cut) {
+		if err != nil || !take(&log.line) {
 			return log.skipped, err
 		}
 	}
@@ -181,7 +182,7 @@ func (t *Target) readKubelet(ctx context.Context, r logRequest, take lineFunc) e
 	body, err := typed.CoreV1(t.Hub.Client()).Pods(r.namespace).GetLogs(r.pod, r.options()).Stream(ctx)
 	if err == nil {
 		defer body.Close()
-		err = readStamped(timedReader{body, silence}, take)
+		err = readStamped(timedReader{body, silence}, t.Pods.Masker, take)
 	}
 
 	if err != nil && ctx.Err() != nil {
@@ -221,26 +222,27 @@ func (r logRequest) options() *corev1.PodLogOptions {
 	return options
 }
 
-func readStamped(body io.Reader, take lineFunc) error {
-	var secrets mask.Stream
+func readStamped(body io.Reader, known *mask.Masker, take lineFunc) error {
+	secrets := mask.Stream{Known: known}
 	stamped := false
+	var line Line
 
 	for reader := newLineReader(body); ; {
-		line, cut, err := reader.next()
+		written, cut, err := reader.next()
 		if errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
 			return err
 		}
 
-		at, unmasked := splitTimestamp(line)
-		text := string(secrets.Line(unmasked))
-		if at.IsZero() && isKubeletError(text, reader.open, stamped) {
-			return errors.New(text)
+		line.Time, written = splitTimestamp(written)
+		line.Text, line.Cut = string(line.masked(&secrets, written)), cut
+		if line.Time.IsZero() && isKubeletError(line.Text, reader.open, stamped) {
+			return errors.New(line.Text)
 		}
 
-		stamped = stamped || !at.IsZero()
-		if !take(at, text, cut) {
+		stamped = stamped || !line.Time.IsZero()
+		if !take(&line) {
 			return nil
 		}
 	}

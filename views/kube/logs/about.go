@@ -139,6 +139,9 @@ func (p *logsPane) about() (text string, style theme.Style) {
 // saidDisplay says how the filter and the chosen fields limit what is shown.
 func (p *logsPane) saidDisplay() string {
 	said := kube.JoinDotted(p.saidAround(), p.saidFields())
+	if p.isRevealed() {
+		said = kube.JoinDotted("secrets revealed; x masks them", said)
+	}
 	if p.Expr.IsEmpty() {
 		return said
 	}
@@ -160,7 +163,7 @@ func (p *logsPane) keyHint() string {
 		return "/ filter · 0-9 period"
 	}
 
-	return "x context"
+	return "A context"
 }
 
 // unfollowed reports whether there are no pods, or none with a log.

@@ -1,6 +1,7 @@
 package logs
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -24,6 +25,9 @@ var levelStyles = [...]theme.Style{
 
 // paint draws a line.
 func (p *logsPane) paint(dst []draw.Span, l *text.Line) []draw.Span {
+	if written := p.revealed(l); written != nil {
+		return asWritten(dst, written)
+	}
 	if p.raw {
 		return asWritten(dst, l)
 	}
@@ -139,8 +143,11 @@ func (p *logsPane) drawLine(a draw.Area, focused bool) int {
 		p.chosen.line = l
 		record := p.view.ChosenRecord()
 		rows := allOf(record[0], p.names.full(l.Prefix))
+		if written := p.revealed(record[0]); written != nil {
+			rows = append(rows, nil, asWritten(nil, written))
+		}
 		for _, continuation := range record[1:] {
-			rows = append(rows, asWritten(nil, continuation))
+			rows = append(rows, asWritten(nil, cmp.Or(p.revealed(continuation), continuation)))
 		}
 		p.chosen.view.SetLines(rows)
 		p.chosen.view.Top()

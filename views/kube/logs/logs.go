@@ -62,7 +62,8 @@ type logsPane struct {
 	idle       string              // see whyIdle
 	fields     map[string][]string // the chosen keys, by workload
 	search     *logSearch          // whose results are shown while the stream goes on; nil if there is none
-	masker     mask.Masker         // for what is printed, saved and copied
+	masker     mask.Masker         // learns the pods whose logs are read
+	revealEnds time.Time           // zero while the lines are masked
 }
 
 // logSource is the log of one pod, or those of several.
@@ -111,7 +112,8 @@ func View(name string) views.View {
 		views.NewKey("logs.line", "enter", "fields", (*logsPane).unfold).Hinted(),
 		views.NewKey("logs.fields", "F", "choose fields", (*logsPane).chooseFields),
 		turned("logs.raw", "r", "toggle raw lines", func(p *logsPane) { p.raw = !p.raw; p.view.Repaint() }),
-		views.NewKey("logs.around", "x", "context lines around matches", (*logsPane).turnAround),
+		views.NewKey("logs.reveal", "x", "reveal for 30 s", (*logsPane).reveal).Unmasking(),
+		views.NewKey("logs.around", "A", "context lines around matches", (*logsPane).turnAround),
 		views.NewKey("logs.copy", "c", "copy selected or latest records", (*logsPane).copy),
 		turned("logs.clear", "C", "clear", func(p *logsPane) { p.ring.Clear(); p.sift() }),
 	}
@@ -215,6 +217,7 @@ func (p *logsPane) empty() {
 }
 
 func (p *logsPane) Close() {
+	p.revealUntil(time.Time{})
 	p.idle = ""
 	if p.search != nil {
 		p.search.Cancel()
@@ -232,11 +235,11 @@ func (p *logsPane) reopen() {
 }
 
 func (p *logsPane) Sync() bool {
-	changed := p.syncStream()
+	masked, changed := p.syncReveal(), p.syncStream()
 	if p.search != nil {
-		return p.syncSearch()
+		changed = p.syncSearch()
 	}
-	return changed
+	return changed || masked
 }
 
 func (p *logsPane) syncStream() bool {
@@ -322,7 +325,7 @@ func (p *logsPane) prefixOf(l podlogs.Line) []draw.Span {
 
 // Line is a line of a log without its container.
 func Line(l podlogs.Line) text.Line {
-	out := text.Line{Time: l.Time.Local(), Text: l.Text}
+	out := text.Line{Time: l.Time.Local(), Text: l.Text, Unmasked: l.Unmasked}
 	if l.Cut > 0 {
 		out.Text += fmt.Sprintf(" (%s truncated)", figure.Bytes(int64(l.Cut)))
 	}

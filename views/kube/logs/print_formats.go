@@ -64,6 +64,9 @@ func (w *recordWriter) maskedTexts(record []podlogs.Line) []string {
 	for i, l := range record {
 		texts[i] = l.Text
 	}
+	if len(texts) == 1 { // it was masked when it was read
+		return texts
+	}
 
 	return w.masker.Log(texts)
 }
