@@ -122,9 +122,9 @@ func testColumnsAreMaskedByTheirField(t *testing.T) {
 // numbers can be secret too.
 func TestColumnsAreMaskedAsInTheYAML(t *testing.T) { synctest.Test(t, testColumnsAreMaskedAsInTheYAML) }
 func testColumnsAreMaskedAsInTheYAML(t *testing.T) {
-	const masked = "<masked, 20 bytes>"
+	const masked, greeting = "<masked, 20 bytes>", "hello-horse-battery"
 	env := func(name string) any { return map[string]any{"name": name, "value": canary} }
-	spec := map[string]any{"env": []any{env("DB_PASSWORD"), env("GREETING")}}
+	spec := map[string]any{"env": []any{env("DB_PASSWORD"), map[string]any{"name": "GREETING", "value": greeting}, env("LOGIN")}}
 	columns := []struct {
 		path       string
 		cell, want any
@@ -134,9 +134,11 @@ func testColumnsAreMaskedAsInTheYAML(t *testing.T) {
 		{".spec.pinPassword", 83748293, "<masked, 8 bytes>"},
 		{".spec.replicas", 83748293, int64(83748293)},
 		{".spec.env[0].value", canary, masked},
-		{".spec.env[1].value", canary, canary},
+		{".spec.env[1].value", greeting, greeting},
+		{".spec.env[2].value", canary, masked}, // a copy
+		{".status.message", canary + " was refused", masked + " was refused"},
 		{`.spec.env[?(@.name=="DB_PASSWORD")].value`, canary, masked},
-		{`.spec.env[?(@.name=="GREETING")].value`, canary, canary},
+		{`.spec.env[?(@.name=="GREETING")].value`, greeting, greeting},
 		{".parameters[0].value", canary, masked}, // nothing tells what it is
 		{".spec.tls.secretName", canary, canary},
 		{".status.conditions[?(@.type==\"Ready\")].status", "True", "True"},

@@ -71,7 +71,8 @@ func datesAt(sent []feed.TableColumn, paths []string) dates {
 			columns[i].Description = DescribesPath + path
 		}
 		d.fields[i] = newColumnField(path, columns[i].Name)
-		d.objects = d.objects || d.fields[i].beside != nil
+		d.fields[i].quotes = !d.fields[i].secret && mayQuote(columns[i], path)
+		d.objects = d.objects || d.fields[i].beside != nil || d.fields[i].quotes
 		if path != "" && isDate(columns[i]) {
 			d.paths[i] = newObjectPath(path)
 			d.objects = d.objects || d.paths[i] != nil && d.paths[i].root != "metadata"

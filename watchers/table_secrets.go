@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"k8s.io/client-go/util/jsonpath"
 
 	"fathom/internal/mask"
+	"fathom/watchers/feed"
 )
 
 // maskCells masks secrets in the cells of a row, because the printer columns of a custom resource may show any field.
@@ -16,6 +18,7 @@ import (
 // is secret.
 func maskCells(cells []any, o *wireObject, d *dates, whole bool) {
 	left := maxRowText
+	known := sync.OnceValue(o.secrets)
 	for i, c := range cells {
 		if s, ok := c.(string); ok && i < len(d.columns) && d.columns[i].Format == "name" && len(s) <= maxCellText {
 			continue
@@ -28,16 +31,36 @@ func maskCells(cells []any, o *wireObject, d *dates, whole bool) {
 			continue
 		}
 		masked := s
+		if i < len(d.fields) && d.fields[i].quotes {
+			masked = known().Learned(s)
+		}
 		if whole {
-			masked = mask.Text(s)
+			masked = mask.Text(masked)
 		} else {
-			masked = mask.Message(s, min(maxCellText, left))
+			masked = mask.Message(masked, min(maxCellText, left))
 			left = max(0, left-len(masked))
 		}
 		if masked != cells[i] {
 			cells[i] = masked
 		}
 	}
+}
+
+// secrets returns what is masked in the object, or nil.
+func (o *wireObject) secrets() *mask.Masker {
+	if !mask.MayHold(string(o.Spec)) && !mask.MayHold(string(o.Status)) {
+		return nil
+	}
+
+	var spec, status any
+	_, _ = json.Unmarshal(o.Spec, &spec), json.Unmarshal(o.Status, &status) // either may be missing
+	return mask.Knowing(map[string]any{"name": o.Metadata.Name, "namespace": o.Metadata.Namespace, "spec": spec, "status": status})
+}
+
+// mayQuote reports whether a column shows free text, which may repeat a secret in another field.
+func mayQuote(c feed.TableColumn, path string) bool {
+	isOwn := strings.HasPrefix(path, ".spec.") || strings.HasPrefix(path, ".status.")
+	return c.Type == "string" && isOwn && mask.MayQuote(path[strings.LastIndexByte(path, '.')+1:])
 }
 
 // columnField is the field that a column shows. Whether it is secret is decided by the masker for objects, so that a
@@ -47,6 +70,7 @@ type columnField struct {
 	secret  bool        // secret because of its name or those above it; a few values are not secret all the same
 	beside  *objectPath // the path of the field next to it on which that depends, such as the name of an environment variable
 	suspect bool        // it depends on fields that cannot be read, so it is masked to be safe
+	quotes  bool        // see mayQuote
 }
 
 // newColumnField finds the field at a path. If the path is not known, the column's title is used instead.

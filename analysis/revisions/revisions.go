@@ -37,10 +37,12 @@ type Revision struct {
 	Pods        int64  // its pods that are not terminating; only known for Deployments
 	Ready       int64  // those of them that are ready
 	In          Object // the ReplicaSet or ControllerRevision that keeps it
+
+	secrets *mask.Masker // of that object, if it has a cause
 }
 
 // Cause returns why the revision was made, if somebody has said so. It is masked: kubectl --record stores a command line.
-func (r Revision) Cause() string { return mask.Text(r.Annotations[changes.Cause]) }
+func (r Revision) Cause() string { return r.secrets.Text(r.Annotations[changes.Cause]) }
 
 // KeptIn returns the kind of object in which a controller keeps earlier pod templates.
 func KeptIn(workload *unstructured.Unstructured) string {
@@ -79,6 +81,9 @@ func RevisionIn(kind string, o *unstructured.Unstructured) Revision {
 		UID:       string(o.GetUID()),
 	}
 	r := Revision{Created: o.GetCreationTimestamp().Time, Annotations: o.GetAnnotations(), In: in}
+	if r.Annotations[changes.Cause] != "" {
+		r.secrets = mask.Knowing(o.Object)
+	}
 
 	if kind == "ReplicaSet" {
 		r.Number, _ = strconv.ParseInt(r.Annotations["deployment.kubernetes.io/revision"], 10, 64)

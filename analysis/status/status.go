@@ -28,16 +28,27 @@ type Reading struct {
 
 // Read returns what the status of an object says. A fault counts from its first second, and a deletion not at all.
 func Read(o *unstructured.Unstructured, of schema.GroupResource) Reading {
-	if rule, ok := rules[of.String()]; ok {
-		return rule(o, conditionsOf(o))
+	rule, ok := rules[of.String()]
+	if !ok {
+		rule = usual
 	}
-	return usual(o, conditionsOf(o))
+
+	r := rule(o, conditionsOf(o))
+	if r.Why == "" && r.Then.Why == "" && r.After.Why == "" {
+		return r
+	}
+
+	known := mask.Knowing(o.Object) // a controller may quote a password of the spec
+	for _, said := range []*string{&r.Why, &r.Cause, &r.Then.Why, &r.After.Why} {
+		*said = known.Learned(*said)
+	}
+	return r
 }
 
 // Message returns what a status says beside its state, or "".
 func Message(o *unstructured.Unstructured) string {
 	status, _ := o.Object["status"].(map[string]any)
-	return mask.Message(messageIn(status), kinds.MaxMessage)
+	return mask.Message(mask.Knowing(o.Object).Learned(messageIn(status)), kinds.MaxMessage)
 }
 
 func is(h finding.Health, cause string) Reading { return Reading{Verdict: finding.Is(h, cause)} }

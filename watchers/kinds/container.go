@@ -91,6 +91,7 @@ func (r *ContainerRow) Exit() string {
 }
 
 func (p *Projector) podContainers(o *corev1.Pod) *PodContainers {
+	o = withMaskedStatus(o)
 	r := &PodContainers{Meta: p.Meta(&o.ObjectMeta)}
 	add := func(g ContainerGroup, c *corev1.Container, of []corev1.ContainerStatus) {
 		row := &ContainerRow{Pod: r, Name: c.Name, Group: g, Index: len(r.Containers), Image: c.Image,

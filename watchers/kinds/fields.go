@@ -25,6 +25,7 @@ type Fields struct {
 	paths   []string
 	found   []*jsonpath.JSONPath
 	steps   [][]jsonpath.Node // of each path; nil if along cannot follow it
+	quotes  bool              // one of them is free text, which may repeat a secret in any other field
 	cut     encoded.Cut       // what none of them needs
 }
 
@@ -51,13 +52,15 @@ func NewFields(of schema.GroupVersionResource, paths []string) *Fields {
 			continue
 		}
 		f.paths, f.found, f.steps = append(f.paths, path), append(f.found, p), append(f.steps, stepsOf(path))
+		f.quotes = f.quotes || mask.MayQuote(path[strings.LastIndexByte(path, '.')+1:])
 	}
 	if len(f.paths) == 0 {
 		return nil
 	}
 	if f.kind != nil && f.kind != eventKind {
 		for field, root := range map[protowire.Number]string{2: ".spec", 3: ".status"} {
-			if !slices.ContainsFunc(f.paths, func(p string) bool {
+			hasSecrets := f.quotes && root == ".spec"
+			if !hasSecrets && !slices.ContainsFunc(f.paths, func(p string) bool {
 				return strings.HasPrefix(p, root) || !strings.HasPrefix(p, ".") || strings.HasPrefix(p, "..")
 			}) {
 				f.cut[field] = nil
@@ -86,35 +89,43 @@ func (p *Projector) KeepFields(row feed.Row, obj []byte, f *Fields) {
 	if f == nil || m == nil || len(obj) == 0 {
 		return
 	}
-	o := f.tree(obj)
+	o, typed := f.tree(obj)
 	if f.secrets { // also if only the metadata was sent, which has a kind of its own
 		o["kind"] = "Secret"
 	}
+	var known *mask.Masker
+	switch {
+	case !f.quotes:
+	case typed != nil:
+		known = secretsOf(typed)
+	case mask.MayHold(string(obj)):
+		known = mask.Knowing(o)
+	}
 	var b strings.Builder
 	for i, path := range f.found {
-		object, _ := mask.Object(along(o, f.steps[i]), mask.Options{})
+		object, _ := mask.Object(along(o, f.steps[i]), mask.Options{Known: known})
 		b.WriteString(strings.ReplaceAll(textAt(path, object), "\x00", " "))
 		b.WriteByte(0)
 	}
 	m.own = shareIn(p, p.own, maxPool, fieldTexts{f, p.share(b.String())})
 }
 
-// tree decodes an object as far as the fields need it. It is empty if that is not possible.
-func (f *Fields) tree(obj []byte) map[string]any {
+// tree decodes an object as far as the fields need it. It is empty if that is not possible. The second result is nil for JSON.
+func (f *Fields) tree(obj []byte) (map[string]any, encoded.Message) {
 	o := map[string]any{}
 	if encoded.IsJSON(obj) {
 		_ = utiljson.Unmarshal(obj, &o) // it has been decoded before
-		return o
+		return o, nil
 	}
 	typed := f.kind.Empty()
 	if f.cut.Decode(encoded.Unwrap(obj), typed) != nil {
-		return o
+		return o, nil
 	}
 	if all, err := runtime.DefaultUnstructuredConverter.ToUnstructured(typed); err == nil {
 		o = all
 	}
 	o["kind"] = f.kind.Kind
-	return o
+	return o, typed
 }
 
 // stepsOf returns the steps of a path for along.

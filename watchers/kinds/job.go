@@ -60,7 +60,7 @@ func (p *Projector) job(o *batchv1.Job) *JobRow {
 		for i := range s.Conditions {
 			if c := &s.Conditions[i]; c.Type == t && c.Status == corev1.ConditionTrue {
 				if t == batchv1.JobFailed {
-					r.Problem = bounded(c.Message)
+					r.Problem = quoted(c.Message, o)
 					r.Finished = c.LastTransitionTime.Time
 				}
 				return true

@@ -62,7 +62,7 @@ func declare[O any, P interface {
 // Decode returns the row of an encoded object.
 func (k *Kind) Decode(p *Projector, obj []byte) (feed.Row, error) {
 	row, err := k.decodeCut(p, obj)
-	if pod, ok := row.(*PodRow); ok && k == podKind && mayHaveTrouble(pod.PodState, pod.Restarts) {
+	if pod, ok := row.(*PodRow); ok && k == podKind && (mayHaveTrouble(pod.PodState, pod.Restarts) || pod.quotes()) {
 		return decodeTroubledPod(p, obj)
 	}
 

@@ -202,6 +202,7 @@ type PodState struct {
 const nodeLost = "NodeLost"
 
 func (p *Projector) Pod(o *corev1.Pod) *PodRow {
+	o = withMaskedStatus(o)
 	tpl := PodTemplate{
 		Owner:           p.controller(&o.ObjectMeta),
 		QoS:             p.share(string(o.Status.QOSClass)),

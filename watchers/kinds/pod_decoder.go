@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
+	"strings"
 	"sync"
 
 	corev1 "k8s.io/api/core/v1"
@@ -60,14 +61,17 @@ func (d *podDecoder) Unmarshal(msg []byte) error {
 	return cmp.Or(o.Unmarshal(meta), o.Spec.Unmarshal(others), o.Unmarshal(status))
 }
 
-// cutTroubledPod keeps what [Trouble.Spec] needs. It drops most of the volumes, and the commands, environment and mounts of containers.
+// cutTroubledPod keeps what [Trouble.Spec] and [SecretFields] need. It drops most of the volumes, and the mounts of containers.
 var (
 	cutTroubledPod = encoded.Cut{
-		encoded.Metadata: encoded.CutMeta,
+		encoded.Metadata: encoded.Drop(2, 4, 17), // as [encoded.CutMeta], but with the annotations
 		encoded.Spec:     encoded.Drop().Into(1, cutVolume).Into(2, cutTroubledContainer).Into(20, cutTroubledContainer),
 	}
-	cutTroubledContainer = encoded.Drop(3, 4, 7, 9, 19)
+	cutTroubledContainer = encoded.Drop(9, 19)
 )
+
+// quotes reports whether the state has a message from the pod's status, which may repeat its secrets.
+func (s *PodState) quotes() bool { return s.Message != "" || strings.Contains(s.Exit, ": ") }
 
 // decodeTroubledPod decodes a pod a second time. Few are in trouble, so that is cheaper than to decode more of all.
 func decodeTroubledPod(p *Projector, obj []byte) (feed.Row, error) {

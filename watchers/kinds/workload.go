@@ -107,9 +107,9 @@ func (p *Projector) deployment(o *appsv1.Deployment) *WorkloadRow {
 		case c.Type == appsv1.DeploymentAvailable && c.Status == corev1.ConditionFalse:
 			r.Down = c.LastTransitionTime.Time
 		case c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue: // such as an exceeded quota, which also causes the timeout
-			r.Problem = bounded(c.Message)
+			r.Problem = quoted(c.Message, o)
 		case c.Type == appsv1.DeploymentProgressing && c.Status == corev1.ConditionFalse && r.Problem == "":
-			r.Problem = bounded(c.Message)
+			r.Problem = quoted(c.Message, o)
 		case c.Type == appsv1.DeploymentProgressing:
 			r.Updating = c.Status == corev1.ConditionTrue && c.Reason != "NewReplicaSetAvailable" // which it keeps after an update
 			r.Progressed = c.LastUpdateTime.Time
@@ -126,7 +126,7 @@ func (p *Projector) replicaSet(o *appsv1.ReplicaSet) *WorkloadRow {
 	r.Updated, r.Available, r.Observed = s.Replicas, s.AvailableReplicas, s.ObservedGeneration
 	for _, c := range s.Conditions {
 		if c.Type == appsv1.ReplicaSetReplicaFailure && c.Status == corev1.ConditionTrue {
-			r.Problem = bounded(c.Message)
+			r.Problem = quoted(c.Message, o)
 		}
 	}
 	return r

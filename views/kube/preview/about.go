@@ -50,6 +50,7 @@ type about struct {
 	silent    string // why there are no events
 	log       logOf
 	diagnosis background
+	secrets   *mask.Masker // of the objects that were read for it
 
 	requested kinds.Amount // by the pods of a node, if all are known
 }
@@ -109,7 +110,8 @@ type logOf struct {
 
 // readAbout reads everything for a preview except the log.
 func readAbout(ctx context.Context, env *views.Env, o pane.Object) (about, error) {
-	var a about
+	a := about{secrets: &mask.Masker{}}
+	ctx = mask.Learning(ctx, a.secrets)
 	var failed error
 	read := make(chan struct{})
 	events := func(kind, name, uid string) {
@@ -136,6 +138,11 @@ func readAbout(ctx context.Context, env *views.Env, o pane.Object) (about, error
 		events(e.About.Kind, e.About.Name, e.ObjectUID)
 		a.add(e.Message)
 		a.events = slices.DeleteFunc(a.events, func(o *kinds.EventRow) bool { return o.Reason == e.Reason && o.Message == e.Message })
+	}
+	for i, e := range a.events {
+		masked := *e
+		masked.Message = a.secrets.Learned(e.Message)
+		a.events[i] = &masked
 	}
 	a.events = once(a.events)
 	if failed != nil {
@@ -185,7 +192,7 @@ func (s *subject) take(u *unstructured.Unstructured) {
 	s.kind = kube.KindOf(s.of.GVR)
 	if s.row == nil {
 		phase, _, _ := unstructured.NestedString(u.Object, "status", "phase")
-		s.phase = mask.Message(phase, kinds.MaxMessage)
+		s.phase = mask.Message(s.secrets.Learned(phase), kinds.MaxMessage)
 	}
 	if p, ok := s.row.(*kinds.PodRow); ok {
 		s.add(podSays(p, s.now))
@@ -202,7 +209,7 @@ func (s *subject) take(u *unstructured.Unstructured) {
 			}
 		}
 	}
-	masked, _ := mask.Object(u.Object, mask.Options{Err: s.ctx.Err})
+	masked, _ := mask.Object(u.Object, mask.Options{Err: s.ctx.Err, Known: s.secrets})
 	s.tree, _ = masked.(map[string]any)
 	if s.ctx.Err() != nil {
 		return
@@ -218,7 +225,7 @@ func (s *subject) take(u *unstructured.Unstructured) {
 // add adds sentences that have not been said yet.
 func (a *about) add(says ...string) {
 	for _, s := range says {
-		if s = mask.Message(strings.TrimSpace(s), kinds.MaxMessage); !a.said(s) {
+		if s = mask.Message(a.secrets.Learned(strings.TrimSpace(s)), kinds.MaxMessage); !a.said(s) {
 			a.says = append(a.says, s)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"fathom/cluster"
 	"fathom/internal/figure"
 	"fathom/internal/finding"
+	"fathom/internal/mask"
 	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/theme"
@@ -132,14 +133,14 @@ func (p *preview) readDiagnosis() tea.Cmd {
 
 // readLog reads the most relevant log. It comes from a kubelet, which may be slow, so everything else is shown first.
 func (p *preview) readLog() tea.Cmd {
-	l := p.about.log
+	l, secrets := p.about.log, p.about.secrets
 	if l.container == "" || p.env.WithoutAPI() != nil && podlogs.ArchiveOf(p.env.Hub) == nil {
 		p.log.Clear()
 		return nil
 	}
 	late := func(err error) tea.Msg { return previewLog{err: err} }
 	return p.env.Go(views.Job{What: "loading preview logs", For: p, Reads: &p.reads, Late: late}, func(ctx context.Context) tea.Msg {
-		return readLogEnd(ctx, p.env.Hub, l)
+		return readLogEnd(mask.Learning(ctx, secrets), p.env.Hub, l)
 	})
 }
 
