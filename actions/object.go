@@ -60,9 +60,10 @@ func GetObject(ctx context.Context, c *cluster.Cluster, t Target, subresource st
 
 // Send sends a request and decodes the object that the API server returns.
 func Send(ctx context.Context, r *rest.Request) (*unstructured.Unstructured, error) {
+	ctx, exchanged := withExchange(ctx)
 	result := r.SetHeader("Accept", "application/json").Do(ctx)
 	if err := result.Error(); err != nil { // unlike that of Raw, this error has the server's reason
-		return nil, withoutEcho(err)
+		return nil, exchanged.maskError(withoutEcho(err))
 	}
 	raw, err := result.Raw()
 	if err != nil {
@@ -72,7 +73,18 @@ func Send(ctx context.Context, r *rest.Request) (*unstructured.Unstructured, err
 	if err := utiljson.Unmarshal(raw, &u.Object); err != nil {
 		return nil, fmt.Errorf("cannot decode the response: %w", err)
 	}
+	if !u.IsList() {
+		exchanged.add(raw)
+	}
 	return u, nil
+}
+
+// SendBody is [Send] for a change with a body in JSON, whose secrets a rejection may quote.
+func SendBody(ctx context.Context, request *rest.Request, r Request, body []byte) (*unstructured.Unstructured, error) {
+	ctx, exchanged := withExchange(ctx)
+	exchanged.addBody(r.Target, body)
+
+	return Send(ctx, Write(request, r).Body(body))
 }
 
 // KubeOf returns the guarded client of the API server.

@@ -115,6 +115,7 @@ func (r *Runner) Examine(ctx context.Context, a Action, input string, targets []
 func (r *Runner) previewOne(ctx context.Context, a Action, t Target, input string) Examined {
 	e := Examined{Target: t, Err: cmp.Or(check(a, t, input), ctx.Err())}
 
+	ctx, exchanged := withExchange(ctx)
 	switch {
 	case e.Err != nil:
 	case a.Try != nil:
@@ -122,6 +123,7 @@ func (r *Runner) previewOne(ctx context.Context, a Action, t Target, input strin
 	default:
 		e.Notes, e.Err = a.Preview(ctx, r.cluster, t, input)
 	}
+	e.Err = exchanged.maskError(e.Err)
 
 	return e
 }

@@ -91,6 +91,9 @@ type identified interface{ GetUID() types.UID }
 // ReadObject reads the object that a target names. It returns a conflict if the object has a different UID.
 func ReadObject[T identified](ctx context.Context, t Target, what string, read func(context.Context) (T, error)) (T, error) {
 	o, err := Read(ctx, what, read)
+	if err == nil {
+		noteRead(ctx, o)
+	}
 	if err == nil && string(o.GetUID()) != t.UID {
 		err = &ConflictError{Reason: fmt.Sprintf("%s was re-created with the same name (UID %s, expected %s): nothing was sent", t, o.GetUID(), t.UID)}
 	}

@@ -301,7 +301,11 @@ func (r *Runner) withJournal(ctx context.Context, a Action, req Request, notes m
 	}
 	r.set(r.underWay, req.AuditID, true)
 	defer r.set(r.underWay, req.AuditID, false)
+	ctx, exchanged := withExchange(ctx)
 	did := do(ctx)
+	if did.Status != Done {
+		did.Message, did.cause = exchanged.mask(did.Message), exchanged.maskError(did.cause)
+	}
 	o.AuditID, o.Status, o.Message, o.Steps, o.cause = req.AuditID, did.Status, did.Message, did.Steps, did.cause
 	o.rollsOut = did.rollsOut
 	// The outcome must be recorded, whatever ended ctx.

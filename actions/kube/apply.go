@@ -23,6 +23,7 @@ import (
 	"fathom/internal/diff/edits"
 	"fathom/internal/impact"
 	"fathom/internal/manifests"
+	"fathom/internal/mask"
 )
 
 // Applied is an object to apply.
@@ -44,7 +45,8 @@ type Apply struct {
 	// Skipped names what the user may take to be among the files, and is not.
 	Skipped string
 
-	all []Applied
+	all     []Applied
+	secrets func() *mask.Masker
 
 	mu    sync.Mutex
 	tried []packed // of each object, in the latest preview; empty if it stays as it is
@@ -60,8 +62,18 @@ type trial struct {
 // NewApply returns an action for these objects. Those that others may need are applied first.
 func NewApply(all []Applied) *Apply {
 	all = inOrder(all)
-	return &Apply{all: all, tried: make([]packed, len(all))}
+	secrets := sync.OnceValue(func() *mask.Masker {
+		known := &mask.Masker{}
+		for _, o := range all {
+			known.Learn(o.Object.Object)
+		}
+		return known
+	})
+	return &Apply{all: all, secrets: secrets, tried: make([]packed, len(all))}
 }
+
+// Secrets returns a masker that has learned the objects, since one may repeat a secret of another.
+func (p *Apply) Secrets() *mask.Masker { return p.secrets() }
 
 // Objects returns the objects in the order in which they are applied.
 func (p *Apply) Objects() []Applied { return p.all }
@@ -156,7 +168,7 @@ func (p *Apply) Action() actions.Action {
 						if e.untried {
 							awaitAdmission(ctx, c, o)
 						}
-						return applyOne(ctx, c, r, o.Object, e.unpack())
+						return applyOne(ctx, c, r, o.Object, e.unpack(), p.secrets())
 					}, Verify: applied})
 			}
 			if len(steps) == 0 {
@@ -349,7 +361,7 @@ func (e trial) unlike(shown trial, t actions.Target) error {
 }
 
 // applyOne applies an object if that still does what the question said, and keeps how it was before.
-func applyOne(ctx context.Context, c *cluster.Cluster, r actions.Request, o *unstructured.Unstructured, shown trial) (string, error) {
+func applyOne(ctx context.Context, c *cluster.Cluster, r actions.Request, o *unstructured.Unstructured, shown trial, known *mask.Masker) (string, error) {
 	for left := attempts; ; left-- {
 		now, err := tryApply(ctx, c, r.Target, o)
 		if err != nil {
@@ -369,7 +381,7 @@ func applyOne(ctx context.Context, c *cluster.Cluster, r actions.Request, o *uns
 			if err := recheck(ctx, c, r, now.Effect); err != nil {
 				return "", err
 			}
-			undo = undoOf(r.Target, "", before, &unstructured.Unstructured{Object: now.Stored}, all)
+			undo = undoAmong(known, r.Target, "", before, &unstructured.Unstructured{Object: now.Stored}, all)
 			if err := r.Keep(undo); err != nil {
 				return "", err
 			}

@@ -279,7 +279,7 @@ func send(ctx context.Context, c *cluster.Cluster, r actions.Request, body map[s
 	if err != nil {
 		return nil, actions.Unsent(fmt.Errorf("cannot encode the request: %w", err))
 	}
-	return actions.Send(ctx, actions.Write(request(client), r).Param("fieldValidation", "Strict").Body(raw))
+	return actions.SendBody(ctx, request(client).Param("fieldValidation", "Strict"), r, raw)
 }
 
 // EditObject returns the action that makes the edits which its input contains; see [EditsInput].

@@ -49,7 +49,7 @@ func (d DryRuns) Send(ctx context.Context, gvr schema.GroupVersionResource, r ap
 		request = request.Param("fieldValidation", "Strict")
 	}
 
-	return actions.Send(ctx, actions.Write(request, actions.DryRun(t, "")).Body(r.Body))
+	return actions.SendBody(ctx, request, actions.DryRun(t, ""), r.Body)
 }
 
 // CreatePod tries to create a pod.

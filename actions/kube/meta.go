@@ -46,7 +46,7 @@ func metadata(a actions.Action, field string, split func(string) []string) actio
 			return nil
 		},
 		Current: current(func(_ actions.Target, o *unstructured.Unstructured) (string, string, error) {
-			now, _, _ := unstructured.NestedStringMap(masked(o.Object), "metadata", field)
+			now, _, _ := unstructured.NestedStringMap(masked(o.Object, nil), "metadata", field)
 			var all []string
 			for _, k := range slices.Sorted(maps.Keys(now)) {
 				if v := now[k]; len(v) <= 60 && !strings.Contains(v, "\n") {

@@ -9,6 +9,7 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/diff/edits"
+	"fathom/internal/mask"
 )
 
 // overtaken returns the error for fields that somebody else has changed since the question was asked. now is the object
@@ -31,7 +32,8 @@ func sides(now map[string]any, all, conflicts []edits.Edit) []string {
 	was, wanted := runtime.DeepCopyJSON(now), runtime.DeepCopyJSON(now)
 	edits.Force(was, edits.Reverse(all))
 	edits.Force(wanted, all)
-	was, now, wanted = masked(was), masked(now), masked(wanted)
+	known := mask.Knowing(was, now, wanted)
+	was, now, wanted = masked(was, known), masked(now, known), masked(wanted, known)
 	var out []string
 	for _, e := range conflicts {
 		out = append(out, fmt.Sprintf("%s was %s, is now %s, and would become %s",

@@ -17,14 +17,21 @@ import (
 	"fathom/internal/diff/edits"
 	"fathom/internal/impact"
 	"fathom/internal/manifests"
+	"fathom/internal/mask"
 	"fathom/internal/oneshot"
 )
 
 // undoOf returns how to take back edits that turn before into after.
 func undoOf(t actions.Target, subresource string, before, after *unstructured.Unstructured, all []edits.Edit) *actions.Undo {
+	return undoAmong(&mask.Masker{}, t, subresource, before, after, all)
+}
+
+// undoAmong is [undoOf] for one of several objects that are changed together, and that known has learned.
+func undoAmong(known *mask.Masker, t actions.Target, subresource string, before, after *unstructured.Unstructured, all []edits.Edit) *actions.Undo {
 	t.Detail = nil // a row can know secrets, such as those of a pod template
 	u := &actions.Undo{Target: t, Subresource: subresource, Digests: actions.Digests{}}
-	a, b := masked(before.Object), masked(after.Object)
+	known.Learn(after.Object) // either version may repeat a secret that only the other names
+	a, b := masked(before.Object, known), masked(after.Object, known)
 	for _, e := range all {
 		was, is := edits.At(a, e.Path), edits.At(b, e.Path)
 		if !reflect.DeepEqual(was, e.Was) || !reflect.DeepEqual(is, e.Is) {
@@ -51,8 +58,9 @@ const lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
 // undoOfDelete returns how to create an object again.
 func undoOfDelete(t actions.Target, o *unstructured.Unstructured) *actions.Undo {
 	oneShot := isOneShot(t, o)
+	known := mask.Knowing(o.Object)
 	o = manifests.Recreatable(o)
-	u := &actions.Undo{Target: t, Deleted: masked(o.Object), OneShot: oneShot}
+	u := &actions.Undo{Target: t, Deleted: masked(o.Object, known), OneShot: oneShot}
 	for _, e := range edits.Between(o.Object, u.Deleted) {
 		if slices.Contains(e.Path, lastApplied) { // only a copy, which kubectl makes anew
 			unstructured.RemoveNestedField(u.Deleted, "metadata", "annotations", lastApplied)

@@ -133,7 +133,7 @@ func changedSince(u *actions.Undo, o *unstructured.Unstructured, all []edits.Edi
 		return nil, nil
 	}
 
-	shown := masked(o.Object)
+	shown := masked(o.Object, nil)
 	sameVersion := u.ResourceVersion != "" && u.ResourceVersion == o.GetResourceVersion()
 	sameSpec := u.Generation > 0 && u.Generation == o.GetGeneration()
 
@@ -195,8 +195,9 @@ func refuseUnproven(t actions.Target, fields []string) error {
 }
 
 // masked returns a copy of an object without its secrets. What is only unpacked for display is masked as a whole.
-func masked(o map[string]any) map[string]any {
-	v, _ := mask.Object(runtime.DeepCopyJSON(o), mask.Options{})
+// known has learned what is stored or shown with it, and may be nil.
+func masked(o map[string]any, known *mask.Masker) map[string]any {
+	v, _ := mask.Object(runtime.DeepCopyJSON(o), mask.Options{Known: known})
 	m := v.(map[string]any)
 	for _, e := range edits.Between(o, m) {
 		text, was := e.Was.(string)

@@ -159,7 +159,7 @@ func writeObject(ctx context.Context, c *cluster.Cluster, r actions.Request, bod
 		}
 		request = request.SetHeader("Content-Type", "application/json").Param("fieldValidation", validation)
 
-		result.stored, err = actions.Send(ctx, actions.Write(request, r).Body(text))
+		result.stored, err = actions.SendBody(ctx, request, r, text)
 		if unknown := findUnknownFields(err); unknown != nil && result.pruned == nil {
 			result.pruned = unknown
 			validation = metav1.FieldValidationIgnore
@@ -204,7 +204,7 @@ func patchObject(ctx context.Context, c *cluster.Cluster, r actions.Request, edi
 		}
 
 		request := client.Patch(types.MergePatchType).AbsPath(r.Target.Path("")...)
-		if _, err = actions.Send(ctx, actions.Write(request, r).Body(text)); !apierrors.IsConflict(err) || left == 1 {
+		if _, err = actions.SendBody(ctx, request, r, text); !apierrors.IsConflict(err) || left == 1 {
 			return err
 		}
 	}

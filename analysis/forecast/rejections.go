@@ -17,7 +17,6 @@ import (
 	"fathom/internal/figure"
 	"fathom/internal/finding"
 	"fathom/internal/manifests"
-	"fathom/internal/mask"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
@@ -33,9 +32,6 @@ type rejection struct {
 
 func (p *Proposer) rejectionOf(one *proposal, tool applier.Tool, err error) rejection {
 	said := cluster.Explain(err)
-	if head, _, hasDiff := strings.Cut(err.Error(), "\n"); hasDiff && strings.Contains(head, beforePodDiff) && holdsSecret(one.Change) {
-		said = mask.OneLine(head) + ". Its diff is omitted, because the pod has secret values"
-	}
 
 	isUnknownField := strings.Contains(err.Error(), "unknown field") || strings.Contains(err.Error(), "field not declared in schema")
 	r := rejection{why: "The API server rejects it: " + strings.TrimSuffix(said, ".") + ".", isOfTool: isUnknownField}
@@ -81,21 +77,6 @@ func describeConflicts(tool applier.Tool, err error) string {
 	}
 
 	return tool.Title + " fails with a conflict: " + figure.Some(sets.List(sets.New(all...)), 3) + "."
-}
-
-// beforePodDiff is in the line after which ValidatePodUpdate appends a diff of the spec. That cannot be masked: it has values
-// without their names, however short they are, and older versions split long ones into pieces.
-const beforePodDiff = "pod updates may not change fields other than"
-
-func holdsSecret(c Change) bool {
-	return slices.ContainsFunc([]*unstructured.Unstructured{c.Before, c.After}, func(o *unstructured.Unstructured) bool {
-		if o == nil {
-			return false
-		}
-
-		_, result := mask.Object(o.DeepCopy().Object, mask.Options{})
-		return result.Masked
-	})
 }
 
 // whyUnserved is for a kind or a version that the cluster lacks. Helm maps all kinds before it applies any.

@@ -12,6 +12,7 @@ import (
 	kubeactions "fathom/actions/kube"
 	"fathom/internal/figure"
 	"fathom/internal/manifests"
+	"fathom/internal/mask"
 	"fathom/internal/private"
 	"fathom/internal/yamltext"
 	"fathom/ui/draw"
@@ -65,6 +66,11 @@ const (
 
 // appliedLines returns the diffs of the objects that change.
 func appliedLines(ctx context.Context, p *kubeactions.Apply) (out [][]draw.Span) {
+	for i := range p.Objects() {
+		p.Secrets().Learn(p.Effect(i).Before)
+	}
+	ctx = mask.Learning(ctx, p.Secrets())
+
 	more := 0
 	for i, o := range p.Objects() {
 		e := p.Effect(i)

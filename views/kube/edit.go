@@ -153,7 +153,7 @@ func tree(text string) (map[string]any, error) {
 
 // editableObject returns the YAML of an object for the editor. write gets what the user has changed in it.
 func editableObject(o map[string]any, write func([]edits.Edit) ([]byte, error)) (*editable.Value, error) {
-	shown, _ := mask.Object(visible(o), mask.Options{})
+	shown, _ := mask.Object(visible(o), mask.Options{Known: mask.Knowing(o)})
 	text, err := yamltext.Marshal(shown)
 	if err != nil {
 		return nil, err
@@ -218,6 +218,7 @@ func normal(m map[string]any) (map[string]any, error) {
 
 // effectLines returns the diff of an object: what the user has changed, and what the API server adds to it.
 func effectLines(ctx context.Context, e actions.Effect, key string) [][]draw.Span {
+	ctx = mask.Learning(ctx, mask.Knowing(e.Before, e.Wanted, e.Stored))
 	out := difference(ctx, key, e.Before, e.Wanted)
 	if theirs := difference(ctx, key, e.Wanted, e.Stored); len(theirs) > 0 {
 		out = append(append(out, nil, document.DiffSpans("# The API server would also change:")), theirs...)
@@ -225,14 +226,14 @@ func effectLines(ctx context.Context, e actions.Effect, key string) [][]draw.Spa
 	return out
 }
 
-// difference compares two versions of an object.
+// difference compares two versions of an object. It also masks what [mask.KnownIn] ctx has learned.
 func difference(ctx context.Context, key string, before, after map[string]any) [][]draw.Span {
 	a, errA := encoded(before)
 	b, errB := encoded(after)
 	if errA != nil || errB != nil || bytes.Equal(a, b) {
 		return nil
 	}
-	return document.DialogDiff(codec.Diff(key, a, b, codec.Options{Err: ctx.Err}))
+	return document.DialogDiff(codec.Diff(key, a, b, codec.Options{Err: ctx.Err, Known: mask.KnownIn(ctx)}))
 }
 
 func encoded(o map[string]any) ([]byte, error) {

@@ -12,6 +12,7 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/restore"
+	"fathom/internal/mask"
 	"fathom/internal/safe"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
@@ -154,6 +155,13 @@ func gather(ctx context.Context, env *views.Env, from string, picks []Pick) (*re
 
 func diffOverwrites(ctx context.Context, r *restore.Restore) [][]draw.Span {
 	var lines [][]draw.Span
+
+	known := &mask.Masker{}
+	r.Overwrites(func(_ actions.Target, e actions.Effect) {
+		known.Learn(e.Before)
+		known.Learn(e.Stored)
+	})
+	ctx = mask.Learning(ctx, known)
 
 	r.Overwrites(func(t actions.Target, e actions.Effect) {
 		lines = append(lines, document.DiffSpans("+++ "+t.String()))

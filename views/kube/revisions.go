@@ -182,7 +182,7 @@ func newRevision(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		if rows[i].(*revisionRow).current {
 			return document.Page{Text: fmt.Sprintf("Revision %d is the current revision.", r.Object.Revision)}, nil
 		}
-		options := mask.Options{Err: ctx.Err, Tag: codec.NewTag()}
+		options := mask.Options{Err: ctx.Err, Tag: codec.NewTag(), Known: mask.Knowing(now.Object, rows[i].(*revisionRow).Template)}
 		masked := func(template map[string]any) map[string]any {
 			o, _ := mask.Object(rollouts.WithTemplate(r.Object.Kind, template), options)
 			return o.(map[string]any)

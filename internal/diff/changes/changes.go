@@ -49,7 +49,7 @@ func (d differ) compare(before, after map[string]any, err func() error) Change {
 	edits.Walk(before, after, d.visit)
 	if d.values { // which may be secret
 		seed := maphash.MakeSeed()
-		o := mask.Options{Err: err, Tag: func(s string) string { return fmt.Sprintf("%016x", maphash.String(seed, s)) }}
+		o := mask.Options{Err: err, Known: mask.Knowing(before, after), Tag: func(s string) string { return fmt.Sprintf("%016x", maphash.String(seed, s)) }}
 		masked := func(m map[string]any) any {
 			m = maps.Clone(m)
 			delete(m, "status")

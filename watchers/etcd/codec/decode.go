@@ -32,6 +32,8 @@ type Options struct {
 	// Err is the Err method of a context, or nil. Once it returns an error, the result may be incomplete, because
 	// nobody is waiting for it.
 	Err func() error
+	// Known is [mask.Options.Known]. It may be nil.
+	Known *mask.Masker
 	// tag adds a fingerprint to every mask, so that Diff can tell whether a masked value has changed. It may be nil.
 	tag func(content string) string
 }
@@ -78,7 +80,7 @@ const cborMagic = "\xd9\xd9\xf7"
 // the API whose key has a name that suggests a secret. It does not try to decrypt encrypted values.
 func Decode(key string, value []byte, o Options) (d Decoded) {
 	o.Prefix = cmp.Or(o.Prefix, "/registry")
-	in := input{value: value, o: o, mask: mask.Options{Reveal: o.Reveal, Tag: o.tag, Err: o.Err}, secret: IsSecretKey(key, o.Prefix), named: mask.SecretAt(key, value)}
+	in := input{value: value, o: o, mask: mask.Options{Reveal: o.Reveal, Tag: o.tag, Err: o.Err, Known: o.Known}, secret: IsSecretKey(key, o.Prefix), named: mask.SecretAt(key, value)}
 	defer func() {
 		// Third-party decoders process untrusted bytes here, so they may panic.
 		if v := recover(); v != nil {

@@ -2,6 +2,7 @@ package codec
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
@@ -10,6 +11,7 @@ import (
 	"slices"
 
 	"fathom/internal/diff/linediff"
+	"fathom/internal/mask"
 )
 
 // Difference is the line-by-line difference of two values of a key, with secrets masked.
@@ -25,12 +27,16 @@ type Difference struct {
 // if one has changed, the mask of the new value says "changed". Reveal is ignored.
 func Diff(key string, before, after []byte, o Options) Difference {
 	o.Reveal, o.tag, o.ForDiff = "", NewTag(), true
+	o.Known = cmp.Or(o.Known, &mask.Masker{})
 	d := Difference{Equal: bytes.Equal(before, after)}
 	if len(before) > 0 {
 		d.Old = Decode(key, before, o)
 	}
 	if len(after) > 0 {
 		d.New = Decode(key, after, o)
+	}
+	if len(before) > 0 && len(after) > 0 && !o.Known.IsEmpty() { // it may repeat a secret of the new value
+		d.Old = Decode(key, before, o)
 	}
 	if o.ended() {
 		return d

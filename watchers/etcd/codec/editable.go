@@ -64,7 +64,7 @@ func editText(d Decoded, value []byte, whole bool) (*editable.Value, error) {
 		line := strings.TrimSuffix(full, "\n")
 		shown = (&mask.Options{}).Mark(line) + full[len(line):]
 	default:
-		if shown = mask.Text(full); !mask.Marked(shown) || d.Format == JSON && leaks(shown) {
+		if shown = secretsIn(d, value).Text(full); !mask.Marked(shown) || d.Format == JSON && leaks(shown) {
 			return nil, ErrMasked
 		}
 		shown = mask.Number(shown)
@@ -90,6 +90,18 @@ func editText(d Decoded, value []byte, whole bool) (*editable.Value, error) {
 		}
 		return []byte(text), nil
 	}), nil
+}
+
+// secretsIn learns what the decoded value masks, whose copies are masked in the text too.
+func secretsIn(d Decoded, value []byte) *mask.Masker {
+	var tree any
+	if d.Format != JSON || unmarshal(value, &tree) != nil {
+		tree = string(value)
+	}
+
+	known := &mask.Masker{}
+	mask.Object(tree, mask.Options{Known: known})
+	return known
 }
 
 // leaks reports whether a JSON text that was masked as plain text still shows something that would be masked in its
