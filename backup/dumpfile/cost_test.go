@@ -3,7 +3,6 @@ package dumpfile
 import (
 	"crypto/sha256"
 	"fmt"
-	"io"
 	"runtime"
 	"strings"
 	"testing"
@@ -25,7 +24,7 @@ func BenchmarkNumberOfSecrets(b *testing.B) {
 			exporter.LearnSecret(map[string]any{"data": map[string]any{"a": toBase64(random), "b": toBase64("customer-" + random[:12])}})
 		}
 
-		pages := &pageWriter{archive: newArchive(io.Discard, time.Now(), func(err error) { b.Fatal(err) }), exporter: exporter, resource: "events"}
+		pages := &pageWriter{held: &heldPages{}, exporter: exporter, resource: "events"}
 
 		var began time.Time
 		for run := range 31 {

@@ -51,6 +51,7 @@ type collector struct {
 	reader   watchers.Reader
 	client   *cluster.REST
 	archive  *archive
+	held     heldPages
 	exporter *mask.Exporter
 	stop     context.CancelCauseFunc // fails all further reads
 
@@ -94,8 +95,12 @@ func Write(ctx context.Context, to io.Writer, from watchers.Reader, client *clus
 	}
 	index.CollectedAt = from.Now().UTC().Truncate(time.Second)
 
+	c.exporter.LearnMasked()
+	if err := c.held.writeTo(c.archive, c.exporter); err != nil {
+		return Result{}, err
+	}
+
 	if client != nil {
-		c.exporter.LearnMasked()
 		result.Logs = c.collectLogs(ctx)
 		result.Kubelets = c.collectKubelets(ctx)
 	}

@@ -30,7 +30,7 @@ func (c *collector) collectResource(ctx context.Context, r cluster.Resource, ste
 	}
 
 	c.report("%s: %s", step, r.FullName())
-	pages := &pageWriter{archive: c.archive, exporter: c.exporter, resource: r.FullName()}
+	pages := &pageWriter{held: &c.held, exporter: c.exporter, resource: r.FullName()}
 
 	covered, err := c.readResource(coverage.Untracked(ctx), r, func(o *unstructured.Unstructured) {
 		o.SetGroupVersionKind(r.GVK()) // masking goes by the kind

@@ -21,12 +21,12 @@ const (
 
 // pageWriter writes the objects of one resource as Lists.
 type pageWriter struct {
-	archive  *archive
+	held     *heldPages
 	exporter *mask.Exporter
 	resource string
 
-	secrets [][]byte // held back; as JSON, which takes less memory
-	page    bytes.Buffer
+	secrets [][]byte     // held back; as JSON, which takes less memory
+	page    bytes.Buffer // an object in each line
 	files   int
 	objects int
 	err     error // of the first object that could not be encoded
@@ -42,12 +42,8 @@ func (w *pageWriter) add(object map[string]any) {
 		return
 	}
 
-	if w.page.Len() == 0 {
-		w.page.WriteString(`{"apiVersion":"v1","kind":"List","items":[` + "\n")
-	} else {
-		w.page.WriteString(",\n")
-	}
 	w.page.Write(text)
+	w.page.WriteByte('\n')
 
 	if w.objects++; w.objects%pageObjects == 0 || w.page.Len() >= pageBytes {
 		w.flush()
@@ -80,8 +76,7 @@ func (w *pageWriter) flush() {
 	}
 
 	w.files++
-	w.page.WriteString("\n]}\n")
-	w.archive.add(fmt.Sprintf("%s/objects/%s/%06d.json", dump.RootDir, w.resource, w.files), w.page.Bytes())
+	w.held.add(fmt.Sprintf("%s/objects/%s/%06d.json", dump.RootDir, w.resource, w.files), w.page.Bytes())
 	w.page.Reset()
 }
 

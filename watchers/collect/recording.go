@@ -127,6 +127,7 @@ func (s *scheduler) attachRecording(ctx context.Context) error {
 	case err == nil:
 		store.Flush(time.Now()) // it goes on from the last state now, before a list is compared with that
 		err = store.Err()
+		s.teachPasswords(ctx, store)
 		s.listAllAgain()
 		r.follows.Store(false)
 	case !errors.Is(err, versions.ErrLocked) || s.options.Memory.Size == 0:

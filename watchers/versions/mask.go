@@ -38,16 +38,33 @@ type masker struct {
 	// cleanTexts has the masked annotations for each hashFreeText with which nothing else needs a mask. Replicas share them.
 	cleanTexts map[uint64]map[string]string
 	textBytes  int
+	passwords  int // how many the series knew when these were found to be clean
 }
 
 func newMasker() *masker {
 	return &masker{series: mask.NewSeries(), cleanSpecs: map[uint64]struct{}{}, cleanTexts: map[uint64]map[string]string{}}
 }
 
+// Learn lets a recording mask an object's passwords in those that it writes before that object.
+func (s *Store) Learn(value []byte) {
+	s.writing.Lock()
+	defer s.writing.Unlock()
+
+	if object, err := watchers.Unstructured(value); err == nil && s.writer.masker != nil {
+		s.writer.masker.series.Learn(object.Object)
+	}
+}
+
 // mask returns an object as it may be written, or nil if it cannot be decoded. A nil masker masks nothing.
 func (m *masker) mask(value []byte) []byte {
 	if m == nil || value == nil {
 		return value
+	}
+
+	if known := m.series.Passwords(); known != m.passwords {
+		m.passwords, m.textBytes = known, 0
+		clear(m.cleanSpecs)
+		clear(m.cleanTexts)
 	}
 
 	isPod := encoded.KindOf(value) == "Pod"
