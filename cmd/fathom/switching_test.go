@@ -51,13 +51,18 @@ type testDashboard struct {
 }
 
 func startDashboard(t *testing.T, source string, options ...func(*cluster.Options)) *testDashboard {
+	return startDashboardOn(t, func(http.ResponseWriter, *http.Request) bool { return false }, source, options...)
+}
+
+// startDashboardOn takes the first handler of the API server; see [testapi.Start].
+func startDashboardOn(t *testing.T, serve func(http.ResponseWriter, *http.Request) bool, source string, options ...func(*cluster.Options)) *testDashboard {
 	d := &testDashboard{t: t, messages: make(chan tea.Msg), requests: map[string]bool{}}
 	d.api = testapi.Start(t, func(_ http.ResponseWriter, r *http.Request) bool {
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		d.requests[r.URL.Path] = true
 		return false
-	}).SetCluster("u-1")
+	}, serve).SetCluster("u-1")
 
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	options = append(options, func(o *cluster.Options) { o.Etcd.HostRoot = t.TempDir() })
