@@ -31,6 +31,7 @@ var writers = map[string]string{
 	"cmd/fathom/programs.go":            "a kubeconfig that only chooses a context, for a plugin",
 	"internal/drafts/place.go":          "a text with secrets that is edited, in memory",
 
+	"cmd/fathom/programs_detached.go":           "the output of helm, in a file that has no name",
 	"watchers/stored/recording_inside.go":       "an unpacked recording, in a scratch folder",
 	"test/proof/addons/testdata/velero/main.go": "the bucket of a proof",
 }
