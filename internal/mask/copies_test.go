@@ -73,11 +73,12 @@ func TestEditThatLeavesMasksUntouchedIsAccepted(t *testing.T) {
 		manifest string
 		changes  []string
 	}{
-		"one line of JSON":  {"{a: '" + line + "'}", []string{"alpha", "beta", "app:", "shop:"}},
-		"around a copy":     {pod, []string{"app/", "shop/", "@db", "@replica"}},
-		"and a longer list": {pod, []string{"app/", "shop/", `"--connect"`, `"-v","--connect"`}},
-		"and a container":   {pod, []string{"web:1", "web:2", `"containers":[`, `"containers":[{"name":"proxy"},`}},
-		"a variable's name": {pod, []string{"DB_PASSWORD", "PGPASSWORD", `"env":[`, `"env":[{"name":"A"},`}},
+		"one line of JSON":    {"{a: '" + line + "'}", []string{"alpha", "beta", "app:", "shop:"}},
+		"a word and its copy": {`{a: '{"host":"alpha","password":"made-up-value","note":"alpha takes made-up-value"}'}`, []string{"alpha", "beta"}},
+		"around a copy":       {pod, []string{"app/", "shop/", "@db", "@replica"}},
+		"and a longer list":   {pod, []string{"app/", "shop/", `"--connect"`, `"-v","--connect"`}},
+		"and a container":     {pod, []string{"web:1", "web:2", `"containers":[`, `"containers":[{"name":"proxy"},`}},
+		"a variable's name":   {pod, []string{"DB_PASSWORD", "PGPASSWORD", `"env":[`, `"env":[{"name":"A"},`}},
 	} {
 		edit := strings.NewReplacer(c.changes...).Replace
 		shown := Number(maskedJSON(t, c.manifest, Options{}))

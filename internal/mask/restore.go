@@ -234,7 +234,7 @@ func RestoreText(edited, shown, full string) (string, error) {
 		byMark[parts[i].mark] = append(byMark[parts[i].mark], &parts[i])
 	}
 	var b strings.Builder
-	var displaced []span // in b
+	var displaced []string
 	from := 0
 	for _, m := range marks.FindAllStringIndex(edited, -1) {
 		p := place{edited[m[0]:m[1]], Unnumber(lineBefore(edited, m[0]))}
@@ -248,7 +248,7 @@ func RestoreText(edited, shown, full string) (string, error) {
 			h = at[p][0]
 		case len(only) == 1 && !only[0].used:
 			h = only[0]
-			displaced = append(displaced, span{b.Len(), b.Len() + len(h.content)})
+			displaced = append(displaced, h.content)
 		default:
 			return "", errMoved
 		}
@@ -263,17 +263,14 @@ func RestoreText(edited, shown, full string) (string, error) {
 	return b.String(), nil
 }
 
-// exposes reports whether a value is readable in a restored text that was not in the original. One that only its object
-// shows to be secret is readable in both.
-func exposes(restored string, values []span, original string) bool {
+// exposes reports whether a value is readable more often in a restored text than in the original. A copy that only its
+// object shows to be secret is readable in both.
+func exposes(restored string, values []string, original string) bool {
 	if len(values) == 0 {
 		return false
 	}
-	before, masked := Text(original), withCopies(restored, find(restored, maxUnpackedText))
-	return slices.ContainsFunc(values, func(p span) bool {
-		value := restored[p.from:p.to]
-		return !slices.ContainsFunc(masked, p.overlaps) && strings.Count(before, value) < strings.Count(original, value)
-	})
+	before, after := marks.ReplaceAllString(Text(original), " "), marks.ReplaceAllString(Text(restored), " ")
+	return slices.ContainsFunc(values, func(value string) bool { return strings.Count(after, value) > strings.Count(before, value) })
 }
 
 // hiddenIn compares a text with its masked version. ok is false if the two do not match.
