@@ -4,11 +4,15 @@ package mask
 const mostSeriesPasswords = 20_000
 
 // Series applies the rules of an export to an endless series of objects, without knowing any Secret. What is masked in
-// one object is also masked in all later ones. It is not safe for concurrent use.
+// one object is also masked in later ones. It is not safe for concurrent use.
 type Series struct {
 	exporter  *Exporter
 	learner   *Exporter // knows nothing, so that it has no index to rebuild
 	passwords map[string]bool
+
+	// waiting are not yet searched for. Each addition rebuilds an index, and a list may have a password in every object.
+	waiting     []string
+	waitingKind string
 }
 
 // NewSeries returns a series that has seen no object.
@@ -17,7 +21,20 @@ func NewSeries() *Series {
 }
 
 // Object masks an object in place.
-func (s *Series) Object(object map[string]any) { s.pass(s.exporter, object) }
+func (s *Series) Object(object map[string]any) {
+	const fewPasswords, share = 500, 16
+
+	kind, _ := object["kind"].(string)
+	if kind != s.waitingKind || len(s.passwords) <= fewPasswords || len(s.waiting) >= len(s.passwords)/share {
+		for _, password := range s.waiting {
+			s.exporter.known.add(password, "")
+		}
+		s.waiting = nil
+	}
+
+	s.pass(s.exporter, object)
+	s.waitingKind = kind
+}
 
 // Learn takes an object ahead of its turn, for the earlier ones that repeat its passwords. It changes the object.
 func (s *Series) Learn(object map[string]any) { s.pass(s.learner, object) }
@@ -31,7 +48,7 @@ func (s *Series) pass(through *Exporter, object map[string]any) {
 	for password, source := range through.pending {
 		if !s.passwords[password] && (source != "" || !through.names[password]) {
 			s.passwords[password] = true
-			s.exporter.known.add(password, "")
+			s.waiting = append(s.waiting, password)
 		}
 	}
 
