@@ -82,7 +82,8 @@ func (x *exchange) maskError(err error) error {
 
 	if rejection, ok := errors.AsType[*apierrors.StatusError](err); ok {
 		status := &rejection.ErrStatus
-		if status.Message = x.mask(status.Message); status.Details != nil {
+		status.Message = x.mask(status.Message)
+		if status.Details != nil {
 			for i, cause := range status.Details.Causes {
 				status.Details.Causes[i].Message = x.mask(cause.Message)
 			}

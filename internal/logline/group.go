@@ -198,7 +198,9 @@ func announcesTraceback(line string) bool {
 var entryStart = regexp.MustCompile(`^(\[?\d+[-/:.]\w+[-/:.]\d|\[?\w{3} +\d+,? \d|\{")`)
 
 func beginsEntry(line string) bool {
-	return entryStart.MatchString(line) || levelOfRecord(line) != Unknown
+	// The expression is slow, and most lines have neither of its beginnings.
+	likely := len(line) > 1 && strings.IndexByte("0123456789[{", line[0]) >= 0 || len(line) > 3 && line[3] == ' '
+	return likely && entryStart.MatchString(line) || levelOfRecord(line) != Unknown
 }
 
 func hasPrefix(line string, prefixes ...string) bool {

@@ -213,6 +213,9 @@ func logfmt(s string) (out []Field, ok bool) {
 		if at <= 0 || s[at] != '=' || len(out) == maxFields {
 			return out, false
 		}
+		if out == nil { // one allocation, with room for the source of a klog line
+			out = make([]Field, 0, min(strings.Count(s, "=")+1, maxFields))
+		}
 		key := s[:at]
 		s = s[at+1:]
 		if strings.HasPrefix(s, `"`) {
@@ -239,8 +242,10 @@ func klog(s string) bool {
 		strings.Trim(s[1:5], "0123456789") == "" && strings.Contains(s, "] ")
 }
 
+var klogLevels = map[byte]Level{'I': Info, 'W': Warn, 'E': Error, 'F': Fatal}
+
 func parseKlog(s string) Record {
-	r := Record{Level: map[byte]Level{'I': Info, 'W': Warn, 'E': Error, 'F': Fatal}[s[0]]}
+	r := Record{Level: klogLevels[s[0]]}
 	head, message, _ := strings.Cut(s, "] ")
 	r.Message = message
 	if p := (&parser{s: message}); strings.HasPrefix(message, `"`) { // structured: "message" key="value"
@@ -250,9 +255,8 @@ func parseKlog(s string) Record {
 			}
 		}
 	}
-	if source := strings.Fields(head); len(source) > 0 {
-		r.Fields = append(r.Fields, Field{"source", source[len(source)-1]})
-	}
+	head = strings.TrimSpace(head)
+	r.Fields = append(r.Fields, Field{"source", head[strings.LastIndexAny(head, " \t")+1:]})
 	r.All = append([]Field{{"level", r.Level.String()}, {"message", r.Message}}, r.Fields...)
 	return r
 }

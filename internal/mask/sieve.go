@@ -132,13 +132,13 @@ func (v *sieve) examine(s string, depth int) (suspect bool, signs uint8) {
 	}
 
 	mayBeHabit := leads&leadsToHabit != 0 || signs&hasGreater != 0
-	mayBePgpass := strings.Contains(s, "432:") || signs&hasStar != 0 && strings.Contains(s, ":*:")
-	mayBeCredential := leads&leadsToScheme != 0 || signs&hasAt != 0
+	mayBePgpass := strings.Count(s, ":") >= pgpassColons && (strings.Contains(s, "432:") || signs&hasStar != 0 && strings.Contains(s, ":*:"))
+	mayBeCredential := leads&leadsToScheme != 0 || signs&hasAt != 0 && mayBeLogin(s)
 
 	suspect = leads&(leadsToRule|leadsToParameter|leadsToProgram) != 0 || mayBePgpass ||
 		mayBeHabit && (len(habitual(s, nil)) > 0 || strings.Contains(s, ";base64,")) ||
 		mayBeCredential && len(credentials(s, nil)) > 0 ||
-		len(tokens(s, nil)) > 0 || hasBase64(s, minEncodedKey) || strings.Contains(s, "-----") ||
+		len(tokens(s, nil)) > 0 || hasBase64(s, minEncodedKey) ||
 		v.examineDecoded(s, signs, depth)
 
 	return suspect, signs
@@ -162,6 +162,14 @@ func nextStem(s string, i int, gram uint32) (at int, last uint32, signs uint8) {
 		return i, 0, signs
 	}
 	return i + 1, 0, signs
+}
+
+// pgpassColons is how many of them host:port:database:user:password has.
+const pgpassColons = 4
+
+// mayBeLogin tells user:password@host from a mail address.
+func mayBeLogin(s string) bool {
+	return strings.IndexByte(s, '(') >= 0 || strings.Contains(s, "//")
 }
 
 // hasBase64 reports whether a text has a run of some length that may be data.
@@ -272,6 +280,9 @@ func classOf(word string) (class wordClass) {
 	}
 	if contains("hook", "telegram", "import", "thin", "unseal", "stdin", "base64") {
 		class |= leadsToHabit
+	}
+	if strings.HasSuffix(word, "PRIVATE") { // KEY, in PEM
+		class |= leadsToRule
 	}
 	if contains("bearer", "basic") {
 		class |= leadsToScheme

@@ -2,6 +2,7 @@ package podlogs
 
 import (
 	"context"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -50,6 +51,29 @@ func (p *logPart) put(ctx context.Context, lines ...Line) bool {
 
 var endOfTime = time.Unix(1<<40, 0)
 
+// spareLines holds what [Recycle] was given. Without it, most of the garbage of a busy log is the results of Drain.
+var spareLines sync.Pool
+
+// Recycle takes back the result of a Drain, which must not be used afterwards.
+func Recycle(lines []Line) {
+	if cap(lines) > 0 {
+		clear(lines)
+		spareLines.Put(new(lines[:0]))
+	}
+}
+
+// newLines returns an empty slice with room for at least n lines.
+func newLines(n int) []Line {
+	if n == 0 {
+		return nil
+	}
+	if spare, ok := spareLines.Get().(*[]Line); ok && cap(*spare) >= n {
+		return *spare
+	}
+
+	return make([]Line, 0, n+n/4) // the next Drain may have a few more
+}
+
 // merge takes up to max lines from the queues, ordered by time. If a container has no line queued but may still deliver
 // an older one, the others wait for it, for a fraction of a second at most.
 func merge(parts []*logPart, max int) []Line {
@@ -57,9 +81,10 @@ func merge(parts []*logPart, max int) []Line {
 	for _, p := range parts {
 		queued += p.q.attend()
 	}
-	out := make([]Line, 0, min(max, queued))
+	wanted := min(max, queued)
+	out := newLines(wanted)
 	now := time.Now().UnixNano()
-	for len(out) < cap(out) {
+	for len(out) < wanted {
 		var first *logPart
 		var at time.Time  // time of the oldest line
 		next := endOfTime // time of the oldest line of any other container
@@ -81,7 +106,7 @@ func merge(parts []*logPart, max int) []Line {
 		if first == nil {
 			return out
 		}
-		out = first.q.drainUntil(out, next)
+		out = out[:len(first.q.drainUntil(out[:len(out):wanted], next))]
 	}
 	return out
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -59,6 +60,9 @@ func (q *lineQueue) add(l Line) {
 		n := copy(q.lines, q.lines[q.head:])
 		clear(q.lines[n:])
 		q.lines, q.head = q.lines[:n], 0
+	}
+	if len(q.lines) == cap(q.lines) { // append would copy a large queue five times as often
+		q.lines = slices.Grow(q.lines, min(len(q.lines), q.maxLines/2))
 	}
 	q.lines = append(q.lines, l)
 	q.bytes += l.size()

@@ -22,7 +22,8 @@ import (
 // masked returns a text as it may be shown. If that differs, it keeps the original in the line.
 func (l *Line) masked(secrets *mask.Stream, text []byte) []byte {
 	masked := secrets.Line(text)
-	if l.Unmasked = ""; !bytes.Equal(masked, text) {
+	l.Unmasked = ""
+	if !bytes.Equal(masked, text) {
 		l.Unmasked = string(text)
 	}
 

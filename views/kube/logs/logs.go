@@ -261,10 +261,12 @@ func (p *logsPane) syncStream() bool {
 		p.unfinished, changed = n, true
 	}
 	changed = p.count() || changed
-	for _, l := range p.stream.Drain(logLines) {
+	lines := p.stream.Drain(logLines)
+	for _, l := range lines {
 		p.take(l)
 		changed = true
 	}
+	podlogs.Recycle(lines)
 	return changed || p.view.Filtering()
 }
 
