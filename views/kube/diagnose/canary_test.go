@@ -106,7 +106,8 @@ func TestExportsOfFaultsHideCutCanaries(t *testing.T) {
 		for i := range quoted {
 			handover := wantHidden(t, place, quoted[i], messages[i])
 
-			if isInside := i > 0 && i < len(canary.Unremarkable); isInside && !strings.Contains(handover, fmt.Sprintf(`masked, %d bytes\>…`, i)) {
+			// A pod's own password is masked before its message is cut.
+			if isInside := place != "pod" && i > 0 && i < len(canary.Unremarkable); isInside && !strings.Contains(handover, fmt.Sprintf(`masked, %d bytes\>…`, i)) {
 				t.Fatalf("the message was not cut after %d bytes of the password:\n%s", i, handover)
 			}
 		}
