@@ -113,7 +113,8 @@ func (d *differ) visit(at []string, a, b any) (x, y map[string]any, order []stri
 		return nil, nil, nil
 	}
 	s := p.subject(d.several)
-	if d.isPlan && (p.under("metadata", "labels") || p.under("metadata", "annotations")) {
+	isLabelOrAnnotation := p.under("metadata", "labels") || p.under("metadata", "annotations")
+	if d.isPlan && isLabelOrAnnotation {
 		s.named = false
 	}
 	if s.text == subjectCause && b == nil { // the next change has none
