@@ -168,7 +168,7 @@ func (p *Apply) Action() actions.Action {
 						if e.untried {
 							awaitAdmission(ctx, c, o)
 						}
-						return applyOne(ctx, c, r, o.Object, e.unpack(), p.secrets())
+						return p.applyOne(ctx, c, r, o.Object, e.unpack())
 					}, Verify: applied})
 			}
 			if len(steps) == 0 {
@@ -361,7 +361,7 @@ func (e trial) unlike(shown trial, t actions.Target) error {
 }
 
 // applyOne applies an object if that still does what the question said, and keeps how it was before.
-func applyOne(ctx context.Context, c *cluster.Cluster, r actions.Request, o *unstructured.Unstructured, shown trial, known *mask.Masker) (string, error) {
+func (p *Apply) applyOne(ctx context.Context, c *cluster.Cluster, r actions.Request, o *unstructured.Unstructured, shown trial) (string, error) {
 	for left := attempts; ; left-- {
 		now, err := tryApply(ctx, c, r.Target, o)
 		if err != nil {
@@ -378,10 +378,10 @@ func applyOne(ctx context.Context, c *cluster.Cluster, r actions.Request, o *uns
 			if len(all) == 0 {
 				return r.Target.String() + " is unchanged: nothing was sent", nil
 			}
-			if err := recheck(ctx, c, r, now.Effect); err != nil {
+			if err := p.recheck(ctx, c, r, now.Effect); err != nil {
 				return "", err
 			}
-			undo = undoAmong(known, r.Target, "", before, &unstructured.Unstructured{Object: now.Stored}, all)
+			undo = undoAmong(p.secrets(), r.Target, "", before, &unstructured.Unstructured{Object: now.Stored}, all)
 			if err := r.Keep(undo); err != nil {
 				return "", err
 			}

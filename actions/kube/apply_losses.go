@@ -34,12 +34,23 @@ func changeOf(t actions.Target, effect actions.Effect) loss.Change {
 
 // recheck stops a step that has become destructive, because a field that the file leaves alone has changed. The fields that
 // it overwrites are for [trial.unlike] to compare: without a dry run, the confirmation did not know all of them.
-func recheck(ctx context.Context, c *cluster.Cluster, r actions.Request, effect actions.Effect) error {
+func (p *Apply) recheck(ctx context.Context, c *cluster.Cluster, r actions.Request, effect actions.Effect) error {
 	if !r.WasAsked() {
 		return nil
 	}
 
-	result, err := loss.NewSurvey(c).Check(ctx, changeOf(r.Target, effect))
+	// As in the confirmation, the step is judged with the other objects. Alone, it might have a loss that no confirmation shows.
+	survey := loss.NewSurvey(c)
+	for i, o := range p.all {
+		if !loss.BearsOnOthers(o.Target) || o.Target.Namespace != r.Target.Namespace {
+			continue
+		}
+		if other := p.expected(i); other.Stored != nil {
+			survey.Expect(i, changeOf(o.Target, other))
+		}
+	}
+
+	result, err := survey.Check(ctx, changeOf(r.Target, effect))
 	return r.Check(result.LossFacts(r.Target, err))
 }
 

@@ -1,6 +1,7 @@
 package kube
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -245,4 +246,42 @@ func TestPackedTrialStaysTheSame(t *testing.T) {
 			t.Errorf("%+v, want %+v", got, e)
 		}
 	}
+}
+
+// The HPA alone would put the PVCs at risk, but the same files make the StatefulSet retain them.
+func TestApplyChecksAStepWithTheOtherObjects(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const setKey, hpaKey = "StatefulSet/db", "HorizontalPodAutoscaler/db"
+
+		w := newWorld(t, readSafetyFile(t).Worlds["db"], map[string]json.RawMessage{
+			setKey: []byte(`{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Delete"},"volumeClaimTemplates":[{"metadata":{"name":"data"}}]}}`),
+			hpaKey: []byte(`{"spec":{"minReplicas":2,"maxReplicas":5,"scaleTargetRef":{"apiVersion":"apps/v1","kind":"StatefulSet","name":"db"}}}`),
+		})
+		acceptApply(t, w.api, nobody)
+
+		file := func(key, fields string) Applied {
+			target := targetOf(key)
+			target.UID = ""
+			return Applied{Target: target, Object: w.decode(key, []byte(fields))}
+		}
+		lowered := file(hpaKey, `{"spec":{"minReplicas":1}}`)
+		retaining := file(setKey, `{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain"}}}`)
+
+		alone := NewApply([]Applied{lowered})
+		if preview, err := w.Preview(t.Context(), alone.Action(), alone.Target("file"), ""); err != nil || !preview.Destroys {
+			t.Fatalf("the HPA alone loses nothing: %v", err)
+		}
+
+		both := NewApply([]Applied{lowered, retaining})
+		preview, err := w.Preview(t.Context(), both.Action(), both.Target("file"), "")
+		testactions.Must(t, err)
+
+		confirmation, err := w.Confirm(both.Action(), "", both.Target("file"))
+		testactions.Must(t, err)
+		confirmation.Previewed(preview)
+
+		if outcome := w.Run(t.Context(), confirmation, nil)[0]; preview.Destroys || outcome.Status != actions.Done {
+			t.Errorf("destroys %v: %s", preview.Destroys, outcome.Message)
+		}
+	})
 }

@@ -86,12 +86,18 @@ func (s *Survey) Expect(_ int, c Change) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	switch resource := groupResource(c.Target); {
+	switch {
 	case c.operation() == deletion:
 		s.doomed.Insert(c.Before.GetUID())
-	case resource == statefulSets, resource == "horizontalpodautoscalers.autoscaling":
+	case BearsOnOthers(c.Target):
 		s.expected = append(s.expected, c)
 	}
+}
+
+// BearsOnOthers reports whether [Survey.Expect] needs the creation or update of such an object.
+func BearsOnOthers(t actions.Target) bool {
+	resource := groupResource(t)
+	return resource == statefulSets || resource == "horizontalpodautoscalers.autoscaling"
 }
 
 // selection is a namespace and a label selector. Either is empty for all.
