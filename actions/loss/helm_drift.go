@@ -51,7 +51,13 @@ func (s *Survey) checkDrift(ctx context.Context, c Change) Result {
 		managers.Insert(set.manager)
 
 		text := fmt.Sprintf("Another client modified %s of %s.", field, c.Target)
-		result.facts = append(result.facts, actions.Fact{Of: c.Target.Object(), Part: "manual " + field, Version: actions.VersionOf(live.Unstructured()), Text: text})
+		fact := actions.Fact{Of: c.Target.Object(), Part: "manual " + field, Text: text}
+
+		// A deletion names the field, and shows no value. The release's own pods may renew that every second, as in a Lease.
+		if c.After != nil {
+			fact.Version = actions.VersionOf(live.Unstructured())
+		}
+		result.facts = append(result.facts, fact)
 	}
 
 	if len(overwritten) > 0 {

@@ -58,6 +58,7 @@ func TestHelmIsCheckedAgain(t *testing.T) {
 	}{
 		"uninstall, a new dependent":    {"helm.uninstall", untouched, setting(dependent), "Secret shop/generated would be deleted too"},
 		"uninstall, a manual change":    {"helm.uninstall", untouched, setting(configMap + "data: {note: mine}}"), "modified data.note"},
+		"uninstall, a renewed value":    {"helm.uninstall", fixed, setting(configMap + "data: {v: renewed}}"), ""},
 		"uninstall, a replaced object":  {"helm.uninstall", untouched, recreating, "ConfigMap shop/shop would be deleted"},
 		"uninstall, a status update":    {"helm.uninstall", scaled, reporting, ""},
 		"rollback, a manual change":     {"helm.rollback", untouched, setting(configMap + "data: {v: fixed-by-hand}}"), "modified data.v"},
