@@ -55,8 +55,15 @@ func (r *Restore) Action() actions.Action {
 		Undoable:       true,
 		Permission:     r.listPermissions,
 		Preview:        r.preview,
-		Steps: func(context.Context, *cluster.Cluster, actions.Request) ([]actions.Step, error) {
-			return r.latestPlan().buildSteps()
+		Steps: func(ctx context.Context, c *cluster.Cluster, request actions.Request) ([]actions.Step, error) {
+			p := r.latestPlan()
+			if !request.IsDryRun() {
+				if err := p.checkUnchanged(ctx, c); err != nil {
+					return nil, err
+				}
+			}
+
+			return p.buildSteps()
 		},
 	}
 }

@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -52,6 +53,30 @@ func (p *plan) buildSteps() ([]actions.Step, error) {
 	}
 
 	return append(slices.Concat(writes, relinks), e.reportStep()), nil
+}
+
+// checkUnchanged stops a restore before its first step if any object that it overwrites has changed since the confirmation.
+func (p *plan) checkUnchanged(ctx context.Context, c *cluster.Cluster) error {
+	errs := make([]error, len(p.items))
+
+	actions.AtOnce(p.items, func(i int, it *item) {
+		if it.fate != overwritten {
+			return
+		}
+		if now, err := actions.GetObject(ctx, c, it.liveTarget(), ""); err == nil { // otherwise its step reports the error
+			errs[i] = it.checkUnchanged(now)
+		}
+	})
+
+	return cmp.Or(errs...)
+}
+
+func (it *item) checkUnchanged(now *unstructured.Unstructured) error {
+	if it.live != nil && revert(now, it.live) != nil {
+		return actions.Outdated(it.target.String() + " has changed since the confirmation, and was not overwritten.")
+	}
+
+	return nil
 }
 
 func reserveStep(it *item) actions.Step {
@@ -165,8 +190,8 @@ func (e *execution) overwrite(ctx context.Context, c *cluster.Cluster, r actions
 		if err != nil {
 			return "", err
 		}
-		if it.live != nil && revert(now, it.live) != nil {
-			return "", actions.Outdated(it.target.String() + " has changed since the confirmation, and was not overwritten.")
+		if err := it.checkUnchanged(now); err != nil {
+			return "", err
 		}
 
 		body := revert(now, it.body)

@@ -422,3 +422,19 @@ a marker in a snapshot is a value:
   plan: |
     From backup.db: create 1.
     [x] create ConfigMap shop/filter
+
+the last object changes while the confirmation is open:
+  picked:
+  - {kind: ConfigMap, metadata: {name: a}, data: {v: saved}}
+  - {kind: ConfigMap, metadata: {name: b}, data: {v: saved}}
+  live:
+  - {kind: ConfigMap, metadata: {name: a}, data: {v: live}}
+  - {kind: ConfigMap, metadata: {name: b}, data: {v: live}}
+  meanwhile: [{kind: ConfigMap, metadata: {name: b}, data: {v: hotfix}}]
+  plan: |
+    From backup.db: overwrite 2.
+    [x] overwrite ConfigMap shop/a: see the diff below
+    [x] overwrite ConfigMap shop/b: see the diff below
+  fails: true
+  fields: {ConfigMap/a .data.v: live, ConfigMap/b .data.v: hotfix}
+  report: [nothing was sent, ConfigMap shop/b has changed since the confirmation]
