@@ -262,6 +262,9 @@ type Action struct {
 	// Steps returns the requests of an action that needs several, in order, after reading the current state. It changes
 	// nothing. Such an action has no Do and Verify, and only one target.
 	Steps func(ctx context.Context, c *cluster.Cluster, r Request) ([]Step, error)
+	// Freeze returns the one of the Steps that keeps new facts from arising, or nil if it is not needed. It is sent even if the
+	// confirmation is out of date, or the next one might be too. It may be nil.
+	Freeze func(ctx context.Context, c *cluster.Cluster, t Target) *Step
 	// Expect returns how long the action will take, as far as the row shows. It is nil or returns 0 if that is short or
 	// unknown. It does no I/O.
 	Expect func(Target) time.Duration

@@ -23,7 +23,7 @@ type Fact struct {
 	Of      impact.Object
 	Part    string // what of the object it is about: a field, "emptyDir cache"
 	Version string // a UID, or the [VersionOf] a value; never shown or stored
-	// Count is for things that are only counted. A higher count is a new fact.
+	// Count is for things that are only counted. A higher count is a new fact; see [Fact.mostCovered].
 	Count int
 	// Text tells the user what is new, in full sentences. It is untrusted, and never compared.
 	Text string
@@ -62,6 +62,9 @@ func Overwrites(t Target, before, after *unstructured.Unstructured) (facts Facts
 // Harms returns a fact for each workload whose pods change, for each outage, and for each violated PDB.
 func Harms(workloads []impact.Workload) (facts Facts) {
 	for _, w := range workloads {
+		if w.IsBatch && w.Fate == impact.Deleted { // its owner may start one every second, and has a fact for such dependents
+			continue
+		}
 		if w.HasOutage() {
 			facts = append(facts, Fact{Of: w.Object, Part: "outage", Text: w.Object.String() + " would have no ready pod."})
 		}
@@ -81,12 +84,23 @@ type factKey struct {
 
 func (f Fact) key() factKey { return factKey{f.Of, f.Part, f.Version} }
 
+// mostCovered returns the highest count that a confirmation of this fact stands for. A large one may grow by a tenth, or a
+// CRD or a namespace could never be deleted while a controller floods it.
+func (f Fact) mostCovered() int {
+	const large = 100
+
+	if f.Count < large {
+		return f.Count
+	}
+	return f.Count + f.Count/10
+}
+
 // shownFacts has the count of each fact of a confirmation. It is nil if nobody was asked.
 type shownFacts map[factKey]int
 
 func (shown shownFacts) add(facts Facts) {
 	for _, fact := range facts {
-		shown[fact.key()] = max(shown[fact.key()], fact.Count)
+		shown[fact.key()] = max(shown[fact.key()], fact.mostCovered())
 	}
 }
 

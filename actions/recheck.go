@@ -71,6 +71,42 @@ func (r *Runner) compareFacts(ctx context.Context, c *Confirmation, query LossQu
 	return c.facts.check(append(now, Harms(losses[0].OfAll.Workloads)...))
 }
 
+// freeze sends the step from [Action.Freeze] if a run has stopped before its first step because its confirmation was out of date.
+// It returns the outcome with that step.
+func (r *Runner) freeze(ctx context.Context, c *Confirmation, run Request, stopped Outcome) Outcome {
+	why := stopped.outdated()
+	if why == nil || c.action.Freeze == nil || c.stopping() {
+		return stopped
+	}
+
+	step := c.action.Freeze(ctx, r.cluster, run.Target)
+	if step == nil {
+		return stopped
+	}
+
+	step.Target = run.Target
+	steps := []Step{*step}
+	forbidden, mustName := r.restrictedSteps(c.action, run.Target, steps)
+	lacksName := mustName != "" && !run.named
+	if forbidden != "" || lacksName {
+		return stopped
+	}
+
+	c.track.plan(waiting(steps))
+	did := r.step(ctx, c, run, steps, 0)
+
+	switch did.Status {
+	case Done:
+		stopped.cause = &outdatedError{did.Message + ". " + why.news}
+		stopped.Steps = []Outcome{did}
+		_, stopped.Message = AskAgain([]Outcome{stopped})
+	case Unknown:
+		return Outcome{Status: Unknown, Message: did.Message, Steps: []Outcome{did}}
+	}
+
+	return stopped
+}
+
 // toSend returns the targets in a range that are not skipped.
 func (c *Confirmation) toSend(from, to int) (targets []Target) {
 	for _, t := range c.targets[from:to] {

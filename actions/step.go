@@ -188,7 +188,7 @@ func (r *Runner) stepByStep(ctx context.Context, c *Confirmation, run Request) (
 		err = cmp.Or(r.recheck(ctx, c, 0), err)
 	}
 	if err != nil {
-		return OutcomeOf(Unsent(err))
+		return r.freeze(ctx, c, run, OutcomeOf(Unsent(err)))
 	}
 	if forbidden, mustName := r.restrictedSteps(c.action, run.Target, steps); forbidden != "" || mustName != "" && !run.named {
 		return Outcome{Status: Denied, Message: cmp.Or(forbidden, notNamed+mustName)}

@@ -40,7 +40,7 @@ func drain(pace time.Duration) actions.Action {
 				{Verb: "patch", Resource: "nodes", Name: t.Name}, {Verb: "list", Resource: "pods"}, {Verb: "create", Resource: "pods", Subresource: "eviction"},
 			}
 		},
-		Preview: previewDrain, Loses: loss.OfWrites(listDrain), Undoable: true, PreviewTimeout: drainPreviewFor,
+		Preview: previewDrain, Loses: loss.OfWrites(listDrain), Undoable: true, PreviewTimeout: drainPreviewFor, Freeze: freezeNode,
 		Steps: func(ctx context.Context, c *cluster.Cluster, r actions.Request) ([]actions.Step, error) {
 			f, err := planDrain(ctx, c, r.Target, r.Override)
 			if err != nil {
@@ -101,10 +101,23 @@ func previewDrain(ctx context.Context, c *cluster.Cluster, t actions.Target, _ s
 	return append(plan.describe(t), describeMachines(ctx, c, plan.leaving)...), refused
 }
 
+func cordonStep(name string) actions.Step {
+	node := cordon()
+	return actions.Step{Title: "Cordon " + name, Verb: node.Verb, Do: node.Do, Verify: node.Verify}
+}
+
+// freezeNode implements [actions.Action.Freeze]. A node that runs Jobs may get new pods faster than anybody can confirm.
+func freezeNode(ctx context.Context, c *cluster.Cluster, t actions.Target) *actions.Step {
+	if node, err := GetNode(ctx, c, t); err != nil || node.Spec.Unschedulable {
+		return nil
+	}
+
+	return new(cordonStep(t.Name))
+}
+
 // steps returns the requests: the cordon, an eviction for each pod, and a last look.
 func (d *draining) steps() []actions.Step {
-	node := cordon()
-	steps := []actions.Step{{Title: fmt.Sprintf("Cordon %s", d.f.node.Name), Verb: node.Verb, Do: node.Do, Verify: node.Verify}}
+	steps := []actions.Step{cordonStep(d.f.node.Name)}
 	for _, pod := range d.f.leaving {
 		t := actions.Target{Kind: "Pod", Version: "v1", Resource: "pods", Namespace: pod.Namespace, Name: pod.Name, UID: string(pod.UID)}
 		steps = append(steps, actions.Step{

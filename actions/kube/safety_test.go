@@ -38,8 +38,9 @@ type safetyCase struct {
 	Edit       json.RawMessage
 	Says       string
 
-	Then map[string]json.RawMessage
-	News string
+	Then    map[string]json.RawMessage
+	News    string
+	Cordons bool
 }
 
 type safetyFile struct {
@@ -131,9 +132,17 @@ func TestSecondCheck(t *testing.T) {
 
 			outcomes := w.Run(ctx, confirmation, nil)
 			_, why := actions.AskAgain(outcomes)
-			news := strings.TrimPrefix(why, "The confirmation was out of date, so nothing was sent. ")
+			intro, sent := "The confirmation was out of date, so nothing was sent. ", w.api.Mutations()
 
-			if isSent := len(w.api.Mutations()) > 0; news != strings.TrimSpace(c.News) || isSent != (c.News == "") {
+			if c.Cordons {
+				if len(sent) == 0 || !strings.Contains(sent[0].Body, `"unschedulable":true`) {
+					t.Fatalf("sent %v: %s", sent, outcomes[0].Message)
+				}
+				intro = "The confirmation was out of date after 1 change, so the rest was not sent. Node n1 is cordoned. "
+				sent = sent[1:]
+			}
+
+			if isSent := len(sent) > 0; strings.TrimPrefix(why, intro) != strings.TrimSpace(c.News) || isSent != (c.News == "") {
 				t.Errorf("sent %v: %s", isSent, outcomes[0].Message)
 			}
 		})

@@ -621,7 +621,7 @@ cases:
       = Deployment shop/web: 2 → … ready, rolling update
 
 # Here `then` is merged into the objects, and `forbidden` begins, while the confirmation is open. `news` is why fathom asks
-# again; without it, the change is sent.
+# again; without it, the change is sent. With `cordons`, only the cordon is sent before that.
 meanwhile:
   the PVC of a pod is deleted:
     world: db
@@ -648,6 +648,17 @@ meanwhile:
     marked: Database/a
     then: {Backup/nightly: {owners: Database/a, metadata: {finalizers: [example.org/bucket]}}}
     news: Backup shop/nightly would be deleted too.
+  an owner of Jobs starts another:
+    with: {Database/a: {}, Job/one: {owners: Database/a}, Pod/one-1: {owners: Job/one, spec: {restartPolicy: Never}, status: *ready}}
+    do: objects.delete
+    marked: Database/a
+    then: {Job/two: {owners: Database/a}, Pod/two-1: {owners: Job/two, spec: {restartPolicy: Never}, status: *ready}}
+  an owner starts its first Job:
+    with: {Database/a: {}}
+    do: objects.delete
+    marked: Database/a
+    then: {Job/one: {owners: Database/a}, Pod/one-1: {owners: Job/one, spec: {restartPolicy: Never}, status: *ready}}
+    news: Job shop/one would be deleted too. Pod shop/one-1 would be deleted too.
   a dependent is no longer lost:
     with: {Database/a: {}, Secret/first: {owners: Database/a}}
     do: objects.delete
@@ -690,6 +701,7 @@ meanwhile:
     marked: Node/n1
     then: {Pod/web-a-2: *cached}
     news: Pod shop/web-a-2 would lose its local data in cache.
+    cordons: true
   a drain finds another pod without a controller:
     world: web
     with: {Pod/debug: {spec: {nodeName: n1}}}
@@ -697,6 +709,21 @@ meanwhile:
     marked: Node/n1
     then: {Pod/debug: {status: {phase: Succeeded}}, Pod/notebook: {spec: {nodeName: n1}}}
     news: Pod shop/notebook would not be re-created.
+    cordons: true
+  a drain finds the pod of a new Job:
+    world: web
+    do: nodes.drain
+    marked: Node/n1
+    then: &build {Pod/build-1: {owners: Job/build, spec: {nodeName: n1, restartPolicy: Never}, status: *ready}}
+    news: Job shop/build would be affected too.
+    cordons: true
+  a drain finds it on a cordoned node:
+    world: web
+    with: {Node/n1: {spec: {unschedulable: true}}}
+    do: nodes.drain
+    marked: Node/n1
+    then: *build
+    news: Job shop/build would be affected too.
   a drain finds another replica:
     world: web
     do: nodes.drain

@@ -1,0 +1,24 @@
+package actions
+
+import "testing"
+
+func TestOnlyALargeCountMayGrow(t *testing.T) {
+	for _, c := range []struct {
+		shown, now int
+		asksAgain  bool
+	}{
+		{1, 2, true},
+		{99, 100, true},
+		{99, 3, false},
+		{100, 110, false},
+		{100, 111, true},
+		{52_000, 52_300, false},
+	} {
+		shown := shownFacts{}
+		shown.add(Facts{{Part: "reports", Count: c.shown}})
+
+		if err := shown.check(Facts{{Part: "reports", Count: c.now}}); (err != nil) != c.asksAgain {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
