@@ -82,7 +82,8 @@ func previewNospace(ctx context.Context, c *cluster.Cluster, t actions.Target, _
 			quota = "quota " + bytes(m.quota)
 		}
 		notes = append(notes, impact.Plan.Says(fmt.Sprintf("%s: size %s, %s, in use %s.", m, bytes(m.status.DbSize), quota, bytes(m.status.DbSizeInUse))))
-		full = full || m.quota > 0 && float64(m.status.DbSizeInUse) > roomBelow*float64(m.quota)
+		staysFull := m.quota > 0 && float64(m.status.DbSizeInUse) > roomBelow*float64(m.quota)
+		full = full || staysFull
 	}
 	if full {
 		notes = append(notes, impact.Warning.Says("Compaction may not free enough space. In that case recovery stops before disarming, and you must delete keys (still allowed) or raise --quota-backend-bytes."))

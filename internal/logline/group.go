@@ -199,8 +199,14 @@ var entryStart = regexp.MustCompile(`^(\[?\d+[-/:.]\w+[-/:.]\d|\[?\w{3} +\d+,? \
 
 func beginsEntry(line string) bool {
 	// The expression is slow, and most lines have neither of its beginnings.
-	likely := len(line) > 1 && strings.IndexByte("0123456789[{", line[0]) >= 0 || len(line) > 3 && line[3] == ' '
-	return likely && entryStart.MatchString(line) || levelOfRecord(line) != Unknown
+	mayBeDateOrJSON := len(line) > 1 && strings.IndexByte("0123456789[{", line[0]) >= 0
+	mayBeMonth := len(line) > 3 && line[3] == ' '
+	mayBegin := mayBeDateOrJSON || mayBeMonth
+
+	if mayBegin && entryStart.MatchString(line) {
+		return true
+	}
+	return levelOfRecord(line) != Unknown
 }
 
 func hasPrefix(line string, prefixes ...string) bool {

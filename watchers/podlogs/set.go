@@ -210,7 +210,8 @@ func (s *Set) add(room int) {
 		}
 		room -= len(containers)
 		o := Options{Namespace: pod.Namespace, Pod: pod.Name, Containers: containers, Previous: s.opt.Previous, Since: s.opt.Since, Tail: tail}
-		o.Lossless, o.checks, o.Masker = s.opt.Lossless, s.checks, s.opt.Masker
+		o.Lossless, o.checks = s.opt.Lossless, s.checks
+		o.Masker = s.opt.Masker
 		switch {
 		case first:
 			o.OnlyNew, o.afterRead = s.opt.OnlyNew, reads.join()

@@ -137,7 +137,8 @@ func (c *helmChange) uninstall(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.action, c.command, c.intro = execactions.Helm.Uninstall, "uninstall", impact.Loss.Each("The release history will be deleted. This cannot be undone.")
+	c.action, c.command = execactions.Helm.Uninstall, "uninstall"
+	c.intro = impact.Loss.Each("The release history will be deleted. This cannot be undone.")
 	if c.history[0].Labels.Get("status") == "uninstalled" {
 		c.intro = append(c.intro, impact.Info.Says("The release is already uninstalled, so no objects will be deleted."))
 		c.describe = func(context.Context, *helmPlan) {}

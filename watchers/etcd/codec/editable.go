@@ -64,7 +64,9 @@ func editText(d Decoded, value []byte, whole bool) (*editable.Value, error) {
 		line := strings.TrimSuffix(full, "\n")
 		shown = (&mask.Options{}).Mark(line) + full[len(line):]
 	default:
-		if shown = secretsIn(d, value).Text(full); !mask.Marked(shown) || d.Format == JSON && leaks(shown) {
+		shown = secretsIn(d, value).Text(full)
+		isPartlyMasked := d.Format == JSON && leaks(shown)
+		if !mask.Marked(shown) || isPartlyMasked {
 			return nil, ErrMasked
 		}
 		shown = mask.Number(shown)
