@@ -9,6 +9,7 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/actions"
 	"fathom/cluster"
@@ -30,14 +31,27 @@ func inOrder(all []Applied) (once []Applied) {
 		}
 		at[key], once = len(once), append(once, o)
 	}
-	rank := func(o Applied) int {
-		if i := slices.Index(appliedFirst, o.Target.Resource); i >= 0 {
-			return i
-		}
-		return len(appliedFirst)
-	}
 	slices.SortStableFunc(once, func(a, b Applied) int { return cmp.Compare(rank(a), rank(b)) })
 	return once
+}
+
+// rank orders objects. An autoscaler follows a StatefulSet that keeps its PVCs, and precedes one that deletes them: so no
+// PVC is at risk between the two steps, or if the second fails.
+func rank(o Applied) int {
+	if i := slices.Index(appliedFirst, o.Target.Resource); i >= 0 {
+		return i
+	}
+
+	whenScaled, _, _ := unstructured.NestedString(o.Object.Object, "spec", "persistentVolumeClaimRetentionPolicy", "whenScaled")
+
+	switch {
+	case whenScaled == "Delete":
+		return len(appliedFirst) + 2
+	case o.Target.Resource == "horizontalpodautoscalers", o.Target.Resource == "scaledobjects":
+		return len(appliedFirst) + 1
+	default:
+		return len(appliedFirst)
+	}
 }
 
 // needs names what may be the reason for which the dry run of the object at i was refused, if that is among the objects

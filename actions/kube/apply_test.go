@@ -285,3 +285,17 @@ func TestApplyChecksAStepWithTheOtherObjects(t *testing.T) {
 		}
 	})
 }
+
+func TestNoPVCIsAtRiskBetweenAStatefulSetAndItsAutoscaler(t *testing.T) {
+	autoscaler := Applied{Target: targetOf("HorizontalPodAutoscaler/db"), Object: manifestOf(t, "spec: {minReplicas: 1}")}
+
+	for policy, first := range map[string]string{"Retain": "StatefulSet", "Delete": "HorizontalPodAutoscaler"} {
+		set := Applied{Target: targetOf("StatefulSet/db"), Object: manifestOf(t, "spec: {persistentVolumeClaimRetentionPolicy: {whenScaled: "+policy+"}}")}
+
+		for _, inFile := range [][]Applied{{set, autoscaler}, {autoscaler, set}} {
+			if got := NewApply(inFile).Objects()[0].Target.Kind; got != first {
+				t.Errorf("with %s, the %s is applied first", policy, got)
+			}
+		}
+	}
+}
