@@ -88,6 +88,7 @@ func (e *Exporter) LearnSecret(secret map[string]any) {
 			e.known.add(value, "")
 		}
 		e.learnParts(value, source)
+		e.learnRelease(value, source)
 
 		if len(value) > maxName {
 			data[key] = toBase64((&Options{}).Mark(value))
