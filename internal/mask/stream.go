@@ -28,7 +28,7 @@ func (m *Stream) Line(b []byte) []byte {
 
 	text := replace(s, spans, &Options{})
 	if strings.HasPrefix(s, `{"`) {
-		text = quoteMasks(text)
+		text = QuoteMasks(text)
 	}
 
 	return []byte(text)
@@ -135,9 +135,9 @@ func stringAt(s string, i, escapes int) (v span, ok bool) {
 	return v, true
 }
 
-// quoteMasks makes strings of the masks that stand for a number or a map, so that a line of JSON keeps its level and
-// its fields.
-func quoteMasks(s string) string {
+// QuoteMasks makes strings of the masks that stand for a number, a list or a map, so that a text in JSON can still be
+// parsed.
+func QuoteMasks(s string) string {
 	var b strings.Builder
 
 	for s != "" {

@@ -110,7 +110,7 @@ func secretsIn(d Decoded, value []byte) *mask.Masker {
 // tree.
 func leaks(text string) bool {
 	var v any
-	if err := unmarshal([]byte(text), &v); err != nil {
+	if err := unmarshal([]byte(mask.QuoteMasks(text)), &v); err != nil {
 		return true
 	}
 	_, r := mask.Object(v, mask.Options{})
