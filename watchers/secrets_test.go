@@ -137,6 +137,8 @@ func testColumnsAreMaskedAsInTheYAML(t *testing.T) {
 		{".spec.env[1].value", greeting, greeting},
 		{".spec.env[2].value", canary, masked}, // a copy
 		{".status.message", canary + " was refused", masked + " was refused"},
+		{".status.state", "Error: " + canary + " was refused", "Error: " + masked + " was refused"},
+		{".metadata.annotations.note", "app/" + canary, "app/" + masked},
 		{`.spec.env[?(@.name=="DB_PASSWORD")].value`, canary, masked},
 		{`.spec.env[?(@.name=="GREETING")].value`, greeting, greeting},
 		{".parameters[0].value", canary, masked}, // nothing tells what it is
@@ -176,6 +178,24 @@ func testColumnsAreMaskedAsInTheYAML(t *testing.T) {
 			if got := s.Row(0).(*TableRow).Cells[i+1]; got != c.want {
 				t.Errorf("described %v, %s: got %v, want %v", described, c.path, got, c.want)
 			}
+		}
+	}
+}
+
+// Whole objects cost far more than their metadata, so a list asks for them only if a column may have free text.
+func TestColumnsThatMayQuoteASecret(t *testing.T) {
+	for path, want := range map[string]bool{
+		".status.message":            true,
+		".status.reason":             true,
+		".status.status":             true,
+		".metadata.annotations.note": true,
+		".status.phase":              false,
+		".spec.secretName":           false,
+		`.status.conditions[?(@.type=="Ready")].status`: false,
+		`.status.conditions[?(@.type=="Ready")].reason`: false,
+	} {
+		if got := mayQuote(feed.TableColumn{Type: "string"}, path); got != want {
+			t.Errorf("%s: got %v", path, got)
 		}
 	}
 }

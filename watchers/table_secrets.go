@@ -31,7 +31,9 @@ func maskCells(cells []any, o *wireObject, d *dates, whole bool) {
 			continue
 		}
 		masked := s
-		if i < len(d.fields) && d.fields[i].quotes {
+		isSentence := strings.Contains(s, " ") // whatever its field is called
+		isFreeText := i < len(d.fields) && d.fields[i].quotes
+		if isSentence || isFreeText {
 			masked = known().Learned(s)
 		}
 		if whole {
@@ -59,8 +61,15 @@ func (o *wireObject) secrets() *mask.Masker {
 
 // mayQuote reports whether a column shows free text, which may repeat a secret in another field.
 func mayQuote(c feed.TableColumn, path string) bool {
-	isOwn := strings.HasPrefix(path, ".spec.") || strings.HasPrefix(path, ".status.")
-	return c.Type == "string" && isOwn && mask.MayQuote(path[strings.LastIndexByte(path, '.')+1:])
+	field := path[strings.LastIndexByte(path, '.')+1:]
+	isOwn := strings.HasPrefix(path, ".spec.") || strings.HasPrefix(path, ".status.") || strings.HasPrefix(path, ".metadata.annotations.")
+
+	// Only in a condition are these single words. Elsewhere, operators put their errors there.
+	isVerdict := field == "reason" || field == "status"
+	mayBeError := isVerdict && !strings.Contains(path, ".conditions[")
+	isFreeText := mask.MayQuote(field) || mayBeError
+
+	return c.Type == "string" && isOwn && isFreeText
 }
 
 // columnField is the field that a column shows. Whether it is secret is decided by the masker for objects, so that a
