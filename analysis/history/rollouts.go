@@ -110,7 +110,7 @@ func (t *templates) compare(entry *Change, rollout revisions.Rollout) {
 		entry.Summary = rolloutPrefix + strings.Join(entry.Template.What, ", ")
 	}
 
-	if cause := rollout.Cause(); cause != "" && cause != rollout.From.Cause() {
+	if cause := rollout.OwnCause(); cause != "" {
 		after.SetAnnotations(map[string]string{changes.Cause: cause})
 		entry.Template.What = changes.Between(before.Object, after.Object, nil).What
 	}

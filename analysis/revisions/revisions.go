@@ -38,7 +38,7 @@ type Revision struct {
 	Ready       int64  // those of them that are ready
 	In          Object // the ReplicaSet or ControllerRevision that keeps it
 
-	secrets *mask.Masker // of that object, if it has a cause
+	secrets *mask.Masker // of that object if it has a cause; from [Read], of all revisions
 }
 
 // Cause returns why the revision was made, if somebody has said so. It is masked: kubectl --record stores a command line.
@@ -58,9 +58,13 @@ func Read(ctx context.Context, reader watchers.Reader, workload *unstructured.Un
 	in.GVR = appsv1.SchemeGroupVersion.WithResource(strings.ToLower(in.Kind) + "s")
 	own, _, _ := unstructured.NestedStringMap(workload.Object, "spec", "selector", "matchLabels") // there may be none; the owner decides
 	query := watchers.Query{GVR: in.GVR, Namespace: in.Namespace, Labels: labels.Set(own).String()}
+
+	secrets := &mask.Masker{} // a revision inherits the cause of the one before, which may have had another password
 	err = reader.List(ctx, query, watchers.AsObjects(func(o *unstructured.Unstructured) {
 		if r := RevisionIn(in.Kind, o); r.Template != nil && metav1.IsControlledBy(o, workload) {
 			mask.Learn(ctx, o.Object) // a log may repeat an earlier password
+			secrets.Learn(o.Object)
+			r.secrets = secrets
 			all = append(all, r)
 		}
 	})).Err
@@ -140,6 +144,14 @@ type Rollout struct {
 	At      time.Time
 	Back    bool // to an older template. Its time is not recorded
 	Undated bool // At is only a lower bound
+}
+
+// OwnCause is [Revision.Cause], or empty if that is only inherited from the revision before. Their masks may differ even then.
+func (r Rollout) OwnCause() string {
+	if r.From != nil && r.From.Annotations[changes.Cause] == r.Annotations[changes.Cause] {
+		return ""
+	}
+	return r.Cause()
 }
 
 // rollouts returns the steps to revisions, which are in order.

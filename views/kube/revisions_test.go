@@ -63,6 +63,32 @@ func TestRevisions(t *testing.T) {
 	}
 }
 
+func TestCauseDoesNotShowThePasswordOfAnotherRevision(t *testing.T) {
+	withPassword := func(n int, password string) string {
+		return strings.NewReplacer(
+			fmt.Sprint("try ", n), "set madeUp4711old",
+			`"image"`, `"env":[{"name":"DB_PASSWORD","value":"`+password+`"}],"image"`,
+		).Replace(replicaSet(n, "u-web"))
+	}
+
+	const in = "/apis/apps/v1/namespaces/shop/"
+	env := testenv.Of(t, testviews.OpenObjects(t, false, map[string]string{
+		in + "deployments/web": `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"web","namespace":"shop","uid":"u-web"}}`,
+		in + "replicasets": `{"apiVersion":"apps/v1","kind":"ReplicaSetList","metadata":{},"items":[` +
+			withPassword(2, "madeUp4711new") + "," + withPassword(1, "madeUp4711old") + `]}`,
+	}))
+
+	rows, err := revisions(t.Context(), env, pane.Object{GVR: kinds.Deployments(), Kind: "Deployment", Namespace: "shop", Name: "web", UID: "u-web"})
+	if err != nil || len(rows) != 2 {
+		t.Fatalf("rows %+v, %v", rows, err)
+	}
+	for _, row := range rows {
+		if got := row.(*revisionRow).Cause(); got != "set <masked, 13 bytes>" {
+			t.Errorf("revision %s has the cause %q", row.GetName(), got)
+		}
+	}
+}
+
 func TestRevisionCountsPodsThatAreNotReady(t *testing.T) {
 	for status, want := range map[string]string{
 		`{"replicas":2}`:                   "0/2",
