@@ -65,13 +65,15 @@ func (w *walker) withoutCopies(v any, p *place, index *valueIndex) any {
 		}
 
 		masked := w.textWithoutCopies(v, index)
-		isBytes := p.name == "caBundle" || byteFields[p.name] || p.in != nil && p.in.name == "binaryData"
+		isBinaryData := p.in != nil && p.in.name == "binaryData"
+		isBytes := p.name == "caBundle" || byteFields[p.name] || isBinaryData
 		if masked != v && isBytes && w.o.Typed {
 			return w.mark(decodedOrSame(v), true)
 		}
 		return masked
 	case json.Number, int64:
-		if w.o.Typed || p.in != nil && p.in.name == "metadata" {
+		isMetadata := p.in != nil && p.in.name == "metadata"
+		if w.o.Typed || isMetadata {
 			return v
 		}
 
@@ -125,7 +127,10 @@ func isNameField(field, value string) bool {
 	}
 
 	before, last := lastWords(field)
-	return last == "namespace" || last == "name" && (before == "" || namedThings[before])
+	isOfObject := before == "" || namedThings[before]
+	isName := last == "name" && isOfObject
+
+	return isName || last == "namespace"
 }
 
 const dnsCharacters = lower + digits + "-."

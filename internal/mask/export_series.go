@@ -46,7 +46,8 @@ func (s *Series) pass(through *Exporter, object map[string]any) {
 	through.Object(object)
 
 	for password, source := range through.pending {
-		if !s.passwords[password] && (source != "" || !through.names[password]) {
+		mayBeName := source == "" && through.names[password]
+		if !s.passwords[password] && !mayBeName {
 			s.passwords[password] = true
 			s.waiting = append(s.waiting, password)
 		}

@@ -129,8 +129,10 @@ func appendNames(names []string, tree any, field, in string) []string {
 		_, last := lastWords(field)
 		isLabel := in == "labels" || in == "matchLabels" || in == "selector"
 		isHost := last == "host" || last == "hostname" || last == "service"
+		isLabelOrHost := isLabel || isHost
+		isWord := isLabelOrHost && only(v, lower+"-.")
 
-		if isNameField(field, v) || field == "image" || (isLabel || isHost) && only(v, lower+"-.") {
+		if isNameField(field, v) || field == "image" || isWord {
 			names = append(names, v)
 		}
 	}
@@ -179,7 +181,8 @@ func (m *Masker) learned() *learnedValues {
 	names := strings.Join(slices.Collect(maps.Keys(m.names)), " ")
 
 	for v := range m.values {
-		isName := m.names[v.prefix] || only(v.prefix, dnsCharacters) && strings.Contains(names, v.prefix) // postgres-0
+		isPartOfName := only(v.prefix, dnsCharacters) && strings.Contains(names, v.prefix) // postgres-0
+		isName := m.names[v.prefix] || isPartOfName
 		if !isName && !isCommonWord(v.prefix) {
 			known.values = append(known.values, v)
 			known.reflows = known.reflows || strings.ContainsAny(v.prefix, whiteSpace)
