@@ -137,6 +137,14 @@ func (shown shownFacts) check(now Facts) error {
 // version that it is about to write. [Action.Loses] needs no such call: the runner repeats it before each write.
 func (r Request) Check(now Facts) error { return r.facts.check(now) }
 
+// Check returns an [Outdated] error if now has a fact that these lack.
+func (earlier Facts) Check(now Facts) error {
+	shown := shownFacts{}
+	shown.add(earlier)
+
+	return shown.check(now)
+}
+
 // WasAsked reports whether the request has a confirmation to compare facts with.
 func (r Request) WasAsked() bool { return r.facts != nil }
 

@@ -161,6 +161,8 @@ func variantOf(before, after *unstructured.Unstructured) string {
 // change edits the present version, if that overwrites only what was confirmed. The API server refuses the patch if the
 // object has changed since it was read. Then nothing has happened, and it is read again.
 func (a changing) change(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+	var first actions.Facts // a later attempt overwrites nothing else, even without a confirmation
+
 	for left := attempts; ; left-- {
 		before, err := a.read(ctx, c, r.Target)
 		if err != nil {
@@ -170,7 +172,11 @@ func (a changing) change(ctx context.Context, c *cluster.Cluster, r actions.Requ
 		if err := a.Edit(after, r); err != nil {
 			return "", actions.Unsent(err)
 		}
-		if err := r.Check(actions.Overwrites(r.Target, before, after)); err != nil {
+		overwrites := actions.Overwrites(r.Target, before, after)
+		if left == attempts {
+			first = overwrites
+		}
+		if err := cmp.Or(r.Check(overwrites), first.Check(overwrites)); err != nil {
 			return "", err
 		}
 		all := edits.Between(before.Object, after.Object)

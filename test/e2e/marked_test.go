@@ -29,11 +29,11 @@ func TestMarkedObjectThatDiffers(t *testing.T) {
 	term.Type(" G*i")
 	term.WaitFor("Image:")
 	term.Line("web:2")
-	term.WaitFor("app-d will change: image postgres:16 → web:2", "3 Deployments", "No problem found")
+	term.WaitFor("app-d will change: image postgres:16 →", "3 Deployments", "image web:1 → 2")
 
 	c.Kubectl(t, "set", "image", "deploy/app-d", "postgres=hotfix:9", "-n", ns)
 	term.Answer("y")
-	term.WaitFor("The confirmation was out of date", "hotfix:9 → web:2")
+	term.WaitFor("The confirmation was out of date", "app-d will change: image hotfix:9 →")
 	hasImages("web:1 web:1 web:1 hotfix:9")
 
 	term.Answer("y")
