@@ -66,12 +66,29 @@ func Harms(workloads []impact.Workload) (facts Facts) {
 			continue
 		}
 		if w.HasOutage() {
-			facts = append(facts, Fact{Of: w.Object, Part: "outage", Text: w.Object.String() + " would have no ready pod."})
+			facts = append(facts, outageOf(w))
 		}
 		if w.Budget.IsExceeded {
 			facts = append(facts, Fact{Of: w.Object, Part: "PDB", Text: "PDB " + w.Budget.Name + " would be violated."})
 		}
 		facts = append(facts, Fact{Of: w.Object, Part: "pods", Text: w.Object.String() + " would be affected too.", IsGeneral: true})
+	}
+
+	return facts
+}
+
+func outageOf(w impact.Workload) Fact {
+	return Fact{Of: w.Object, Part: "outage", Text: w.Object.String() + " would have no ready pod."}
+}
+
+// shownHarms adds the workloads whose rows reach 0 without being an outage yet. If a pod becomes ready meanwhile, the
+// change still does what the row said.
+func shownHarms(workloads []impact.Workload) Facts {
+	facts := Harms(workloads)
+	for _, w := range workloads {
+		if w.Lowest == 0 {
+			facts = append(facts, outageOf(w))
+		}
 	}
 
 	return facts

@@ -111,7 +111,7 @@ func (c *Confirmation) Previewed(all ...Preview) {
 		c.facts.add(p.Facts)
 	}
 	if len(all) > 0 {
-		c.facts.add(Harms(all[0].OfAll.Workloads))
+		c.facts.add(shownHarms(all[0].OfAll.Workloads))
 	}
 }
 

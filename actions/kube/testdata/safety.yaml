@@ -682,6 +682,15 @@ meanwhile:
     marked: Pod/web-a-1
     then: {Deployment/web: {status: {readyReplicas: 1}}}
     news: Deployment shop/web would have no ready pod.
+  a pod becomes ready before its workload is scaled to zero:
+    world: web
+    with:
+      Deployment/web: {status: {readyReplicas: 0}}
+      Pod/web-a-1: &starting {status: {conditions: []}}
+      Pod/web-a-2: *starting
+    do: workloads.scale 0
+    marked: Deployment/web
+    then: {Deployment/web: {status: {readyReplicas: 1}}, Pod/web-a-1: {status: *ready}}
   a deploy adds a variable before a rollback:
     world: web
     do: workloads.rollback
