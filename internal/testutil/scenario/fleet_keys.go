@@ -168,7 +168,19 @@ func (m *fleetMasher) confirm(context, phrase string) {
 	if !m.wait(func(s *pty.Screen) bool { return !isAsking(s) }, 10*time.Second) {
 		m.send("\x1b")
 	}
-	if !m.wait(func(s *pty.Screen) bool { return !isAsking(s) && !s.Contains("in the background") }, testcluster.Patience) {
+
+	// So does a change of the cluster, such as a replica that has gone, after which fathom asks again.
+	hasEnded := func(s *pty.Screen) bool { return !isAsking(s) && !s.Contains("in the background") }
+	asksAgain := false
+	m.wait(func(s *pty.Screen) bool {
+		asksAgain = isAsking(s) && s.Contains("The confirmation was out of date")
+		return asksAgain || hasEnded(s)
+	}, testcluster.Patience)
+
+	if asksAgain {
+		m.send("\x1b")
+	}
+	if !m.wait(hasEnded, testcluster.Patience) {
 		m.Fatalf("the action in %s has not ended:\n%s", context, m.term.Text())
 	}
 
