@@ -86,7 +86,11 @@ func outageOf(w impact.Workload) Fact {
 func shownHarms(workloads []impact.Workload) Facts {
 	facts := Harms(workloads)
 	for _, w := range workloads {
-		if w.Lowest == 0 {
+		// A ReplicaSet ends its unready pods first, so only the count that was typed can make its scaling an outage. The row
+		// may still stay above 0 while the status lags.
+		followsFromInput := w.Fate == impact.Removed && w.Kind != "StatefulSet"
+
+		if w.Lowest == 0 || followsFromInput {
 			facts = append(facts, outageOf(w))
 		}
 	}
