@@ -86,11 +86,7 @@ func outageOf(w impact.Workload) Fact {
 func shownHarms(workloads []impact.Workload) Facts {
 	facts := Harms(workloads)
 	for _, w := range workloads {
-		// A ReplicaSet ends its unready pods first, so only the count that was typed can make its scaling an outage. The row
-		// may still stay above 0 while the status lags.
-		followsFromInput := w.Fate == impact.Removed && w.Kind != "StatefulSet"
-
-		if w.Lowest == 0 || followsFromInput {
+		if w.Lowest == 0 {
 			facts = append(facts, outageOf(w))
 		}
 	}

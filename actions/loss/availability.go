@@ -96,7 +96,7 @@ func (s *Survey) tollOf(workload ownership.Ref) *toll {
 func (t *toll) add(e ending) {
 	t.fate, t.evicted = t.fate.Or(e.fate), t.evicted || e.evicted
 
-	isAtOnce := e.spared == 0 && e.pace == nil && !e.isOfAll()
+	isAtOnce := e.spared == 0 && e.pace == nil && !e.isOfAll() && !e.isScaleDown
 	if !isAtOnce {
 		t.others = append(t.others, e)
 	}
@@ -118,6 +118,9 @@ func (e ending) lowest(ready int) int {
 	among, count := countServing(e.pods), e.count()
 	if e.isOfAll() {
 		among, count = ready, ready
+	}
+	if e.isScaleDown && e.unread == nil { // a status that lags may count pods that are gone
+		ready = min(ready, among)
 	}
 
 	switch {

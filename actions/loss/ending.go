@@ -30,6 +30,7 @@ type ending struct {
 	pace          *rolling.Workload // of a rollout; nil if the pods end at once
 	isNewlyAbrupt bool              // see [impact.Workload]
 	mayEndReady   bool              // the controller may spare pods that are not ready
+	isScaleDown   bool              // the pods are all that their controller has, so only the spared ones can stay ready
 	leavesNode    bool              // they may no longer stay on their node
 	evicted       bool
 

@@ -204,7 +204,7 @@ func (s *Survey) checkOrdinals(ctx context.Context, c Change) (Result, error) {
 	pods, err := s.activePods(ctx, c)
 	pods = filter(pods, func(pod *corev1.Pod) bool { return ownership.Ordinal(pod) < start || ownership.Ordinal(pod) >= end })
 
-	result := Result{ending: ending{pods: pods, unread: err, fate: impact.Removed}}
+	result := Result{ending: ending{pods: pods, unread: err, fate: impact.Removed, isScaleDown: end == start}}
 	if err != nil {
 		result.ending.spared = max(min(to, end)-max(from, start), 0)
 	}

@@ -79,6 +79,7 @@ func (s *Survey) endSurplus(ctx context.Context, c Change, keep int) ending {
 func (s *Survey) scaleDown(ctx context.Context, c Change, keep int) ending {
 	ended := s.endSurplus(ctx, c, keep)
 	ended.fate = impact.Removed
+	ended.isScaleDown = true
 
 	// In a rollout, a Deployment scales each of its ReplicaSets.
 	isRolling := numberAt(c.Before, 0, "status", "updatedReplicas") < numberAt(c.Before, 0, "status", "replicas")

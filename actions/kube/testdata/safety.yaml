@@ -261,6 +261,14 @@ cases:
       . 1 pod will be deleted.
       Local data will be lost: ephemeral volume tmp (1 PVC).
       = Deployment shop/web: 2 → 1 ready, scaled down
+  scale to zero while the status counts a pod that is gone:
+    world: web
+    with: {Deployment/web: {status: {readyReplicas: 3}}}
+    do: workloads.scale 0
+    marked: Deployment/web
+    says: |
+      . 2 pods will be deleted.
+      = Deployment shop/web: 3 → 0 ready, scaled down
   edit with Recreate:
     world: web
     with: {Deployment/web: {spec: {strategy: {type: Recreate, rollingUpdate: null}}}}
@@ -691,6 +699,12 @@ meanwhile:
     do: workloads.scale 0
     marked: Deployment/web
     then: {Deployment/web: {status: {readyReplicas: 1}}, Pod/web-a-1: {status: *ready}}
+  the status catches up before a scale to zero:
+    world: web
+    with: {Deployment/web: {status: {readyReplicas: 3}}}
+    do: workloads.scale 0
+    marked: Deployment/web
+    then: {Deployment/web: {status: {readyReplicas: 2}}}
   a deploy adds a variable before a rollback:
     world: web
     do: workloads.rollback
