@@ -190,6 +190,8 @@ type Request struct {
 	rollsOut  *bool // see [Request.NoteWrite]
 	facts     shownFacts
 	sent      *[]edits.Edit
+
+	hasSecretInput bool // see [Preview]
 }
 
 // NoteEdits records the edits that Do is about to send, for Verify.

@@ -182,3 +182,30 @@ func TestUndoRecordHasNoCopyOfAReplacedPassword(t *testing.T) {
 		}
 	})
 }
+
+func TestJournalHasNoTypedPassword(t *testing.T) {
+	for _, c := range []struct{ id, kind, resource, input, recorded string }{
+		{"objects.label", "ConfigMap", "configmaps", "copy=Qold4711xyz", `"16 bytes"`},
+		{"objects.label", "ConfigMap", "configmaps", "team=shop", `"team=shop"`},
+		{"nodes.taint", "Node", "nodes", "copy=Qold4711xyz:NoSchedule", `"27 bytes"`},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			const object = `{"apiVersion":"v1","kind":%q,"metadata":{"name":"any","uid":"u-any","annotations":{"password":"Qold4711xyz"}}}`
+
+			api := testactions.NewAPI(t)
+			api.Seed()
+			target := api.AnyTarget(c.kind, c.resource)
+			api.Set(strings.Join(target.Path(""), "/"), fmt.Sprintf(object, c.kind))
+
+			r := newRig(t, testactions.Servers{API: api})
+			r.Previewed(c.id, c.input, target)
+			outcome := r.Act(c.id, c.input, target)
+
+			stored := stateOf(t, r)
+			testactions.WantContains(t, stored, `"fathom/input":`+c.recorded)
+			if outcome.Status != actions.Done || strings.Contains(outcome.Message+stored, "4711x") {
+				t.Errorf("%s: %+v\n%s", c.input, outcome, stored)
+			}
+		})
+	}
+}

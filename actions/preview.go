@@ -27,6 +27,8 @@ type Preview struct {
 	Versions []Versions   // see [Loss]
 	// Facts are what the notes stand for. [Action.Try] sets those that Do passes to [Request.Check].
 	Facts Facts
+
+	hasSecretInput bool // what was typed repeats a secret of the object
 }
 
 // Impact returns that of a change with only this target.
@@ -124,6 +126,10 @@ func (r *Runner) previewOne(ctx context.Context, a Action, t Target, input strin
 		e.Notes, e.Err = a.Preview(ctx, r.cluster, t, input)
 	}
 	e.Err = exchanged.maskError(e.Err)
+
+	if a.Input != nil && !a.Input.Hidden {
+		e.hasSecretInput = exchanged.mask(input) != input
+	}
 
 	return e
 }

@@ -84,7 +84,7 @@ func (r *Runner) record(a Action, req Request) journal.Event {
 		}
 	}
 	if a.Input != nil {
-		e.Annotations[annotationInput] = journalled(a.Input, req.Input)
+		e.Annotations[annotationInput] = journalled(a.Input, req)
 	}
 	if override := req.overrides(); override != "" {
 		e.Annotations[annotationOverride] = override
@@ -108,11 +108,11 @@ func legible(name string) string {
 // journalled returns the input as the journal records it. If it may be secret, that is only its size. A hash would let
 // anybody find a short secret by trying all possibilities, and it is not needed, because the outcome contains the
 // revision at which etcd has the value.
-func journalled(in *Input, input string) string {
-	if in.Hidden {
-		return fmt.Sprintf("%d bytes", len(input))
+func journalled(in *Input, req Request) string {
+	if in.Hidden || req.hasSecretInput {
+		return fmt.Sprintf("%d bytes", len(req.Input))
 	}
-	return input
+	return req.Input
 }
 
 // completed returns the journal record for the outcome of an intent.

@@ -72,6 +72,8 @@ type Confirmation struct {
 	canKeep   func() error // tries once to write an undo record
 	drop      UndoDrop     // the recent undo records that the question gave up
 	dropped   sync.Once
+
+	hasSecretInput bool // see [Preview]
 }
 
 // Action returns the confirmed action.
@@ -109,6 +111,7 @@ func (c *Confirmation) Previewed(all ...Preview) {
 
 	for _, p := range all {
 		c.facts.add(p.Facts)
+		c.hasSecretInput = c.hasSecretInput || p.hasSecretInput
 	}
 	if len(all) > 0 {
 		c.facts.add(shownHarms(all[0].OfAll.Workloads))
@@ -261,7 +264,7 @@ func (r *Runner) one(ctx context.Context, c *Confirmation, i int) (o Outcome, st
 
 func newRequest(c *Confirmation, t Target) Request {
 	return Request{Target: t, Input: c.input, AuditID: string(uuid.NewUUID()), At: time.Now(), Override: c.override, elsewhere: c.elsewhere,
-		named: c.named, Shown: c.shown, facts: c.facts, sent: new([]edits.Edit), stopping: c.stopping}
+		named: c.named, Shown: c.shown, facts: c.facts, sent: new([]edits.Edit), stopping: c.stopping, hasSecretInput: c.hasSecretInput}
 }
 
 // RunUnasked performs an action that has no question, such as opening a shell, within the user's rules. It records the
@@ -303,7 +306,7 @@ func (r *Runner) withJournal(ctx context.Context, a Action, req Request, notes m
 	defer r.set(r.underWay, req.AuditID, false)
 	ctx, exchanged := withExchange(ctx)
 	did := do(ctx)
-	if did.Status != Done {
+	if did.Status != Done || req.hasSecretInput {
 		did.Message, did.cause = exchanged.mask(did.Message), exchanged.maskError(did.cause)
 	}
 	o.AuditID, o.Status, o.Message, o.Steps, o.cause = req.AuditID, did.Status, did.Message, did.Steps, did.cause
