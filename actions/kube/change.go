@@ -55,7 +55,9 @@ func With(a actions.Action, change Change) actions.Action {
 	}
 	a.Verb, a.Loses = "patch", loss.OfWrites(ch.listWrites)
 	a.Undoable = !change.Final
-	a.Try, a.Do, a.Verify = ch.preview, ch.change, ch.changed
+	a.Try = ch.preview
+	a.Do = ch.change
+	a.Verify = ch.changed
 	return a
 }
 

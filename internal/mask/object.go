@@ -36,7 +36,11 @@ const MaxDepth = 100
 func Object(v any, o Options) (any, Result) {
 	v, w := maskTree(v, o, nil)
 
-	if o.Reveal != Everything && (w.hasSecrets() || !o.Known.IsEmpty()) {
+	if o.Reveal == Everything {
+		return v, w.Result
+	}
+
+	if w.hasSecrets() || !o.Known.IsEmpty() {
 		known := cmp.Or(o.Known, &Masker{})
 		known.learnFrom(v, w)
 		v = w.maskCopies(v, known)

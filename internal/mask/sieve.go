@@ -131,15 +131,10 @@ func (v *sieve) examine(s string, depth int) (suspect bool, signs uint8) {
 		}
 	}
 
-	mayBeHabit := leads&leadsToHabit != 0 || signs&hasGreater != 0
-	mayBePgpass := strings.Count(s, ":") >= pgpassColons && (strings.Contains(s, "432:") || signs&hasStar != 0 && strings.Contains(s, ":*:"))
-	mayBeCredential := leads&leadsToScheme != 0 || signs&hasAt != 0 && mayBeLogin(s)
+	hasLead := leads&(leadsToRule|leadsToParameter|leadsToProgram) != 0
 
-	suspect = leads&(leadsToRule|leadsToParameter|leadsToProgram) != 0 || mayBePgpass ||
-		mayBeHabit && (len(habitual(s, nil)) > 0 || strings.Contains(s, ";base64,")) ||
-		mayBeCredential && len(credentials(s, nil)) > 0 ||
-		len(tokens(s, nil)) > 0 || hasBase64(s, minEncodedKey) ||
-		v.examineDecoded(s, signs, depth)
+	suspect = hasLead || mayBePgpass(s, signs) || hasHabit(s, leads, signs) || hasCredential(s, leads, signs) ||
+		len(tokens(s, nil)) > 0 || hasBase64(s, minEncodedKey) || v.examineDecoded(s, signs, depth)
 
 	return suspect, signs
 }
@@ -166,6 +161,30 @@ func nextStem(s string, i int, gram uint32) (at int, last uint32, signs uint8) {
 
 // pgpassColons is how many of them host:port:database:user:password has.
 const pgpassColons = 4
+
+func mayBePgpass(s string, signs uint8) bool {
+	if strings.Count(s, ":") < pgpassColons {
+		return false
+	}
+
+	hasWildcard := signs&hasStar != 0 && strings.Contains(s, ":*:")
+	return hasWildcard || strings.Contains(s, "432:")
+}
+
+func hasHabit(s string, leads wordClass, signs uint8) bool {
+	if leads&leadsToHabit == 0 && signs&hasGreater == 0 {
+		return false
+	}
+
+	return len(habitual(s, nil)) > 0 || strings.Contains(s, ";base64,")
+}
+
+func hasCredential(s string, leads wordClass, signs uint8) bool {
+	hasLogin := signs&hasAt != 0 && mayBeLogin(s)
+	isWorthSearching := hasLogin || leads&leadsToScheme != 0
+
+	return isWorthSearching && len(credentials(s, nil)) > 0
+}
 
 // mayBeLogin tells user:password@host from a mail address.
 func mayBeLogin(s string) bool {
@@ -195,7 +214,8 @@ func (v *sieve) examineDecoded(s string, signs uint8, depth int) bool {
 	if signs&hasBackslash != 0 && escapesMoreThanQuotes(plain) {
 		plain, _ = unquoted(plain)
 	}
-	if signs&hasNonASCII != 0 || signs&hasEntity != 0 && strings.IndexByte(s, ';') >= 0 {
+	mayHaveEntity := signs&hasEntity != 0 && strings.IndexByte(s, ';') >= 0
+	if mayHaveEntity || signs&hasNonASCII != 0 {
 		plain, _ = decoded(plain)
 	}
 	if signs&hasPercent != 0 {
@@ -233,7 +253,8 @@ func (v *sieve) classAt(s string, i int) (class wordClass, to int) {
 		if v.words == nil || len(v.words) == maxSieveWords {
 			v.words = map[string]wordClass{}
 		}
-		if class = classOf(word); len(word) <= maxName {
+		class = classOf(word)
+		if len(word) <= maxName {
 			v.words[strings.Clone(word)] = class
 		}
 	}
@@ -249,7 +270,8 @@ func (v *sieve) classAt(s string, i int) (class wordClass, to int) {
 	if strings.IndexByte(" \t\r\n\"'\\,", s[to]) < 0 {
 		class &^= leadsToProgram
 	}
-	if strings.HasSuffix(word, "key") && (strings.HasSuffix(s[:from], "api ") || strings.HasSuffix(s[:from], "API ")) {
+	followsAPI := strings.HasSuffix(s[:from], "api ") || strings.HasSuffix(s[:from], "API ")
+	if followsAPI && strings.HasSuffix(word, "key") {
 		class |= leadsToRule
 	}
 

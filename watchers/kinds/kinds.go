@@ -62,7 +62,12 @@ func declare[O any, P interface {
 // Decode returns the row of an encoded object.
 func (k *Kind) Decode(p *Projector, obj []byte) (feed.Row, error) {
 	row, err := k.decodeCut(p, obj)
-	if pod, ok := row.(*PodRow); ok && k == podKind && (mayHaveTrouble(pod.PodState, pod.Restarts) || pod.quotes()) {
+
+	pod, isPod := row.(*PodRow)
+	if !isPod || k != podKind {
+		return row, err
+	}
+	if mayHaveTrouble(pod.PodState, pod.Restarts) || pod.quotes() {
 		return decodeTroubledPod(p, obj)
 	}
 

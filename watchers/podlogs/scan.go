@@ -207,7 +207,8 @@ func (s *Scan) readRun(ctx context.Context, job scanJob, alreadyRead time.Time) 
 	var stopped error
 	skipped, err := job.read(ctx, job.logRequest, func(read *Line) bool {
 		if start.IsZero() && !read.Time.IsZero() {
-			if start = read.Time; start.Equal(alreadyRead) {
+			start = read.Time
+			if start.Equal(alreadyRead) {
 				stopped = errNoPreviousRun
 				return false
 			}

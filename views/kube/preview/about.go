@@ -225,8 +225,9 @@ func (s *subject) take(u *unstructured.Unstructured) {
 // add adds sentences that have not been said yet.
 func (a *about) add(says ...string) {
 	for _, s := range says {
-		if s = mask.Message(a.secrets.Learned(strings.TrimSpace(s)), kinds.MaxMessage); !a.said(s) {
-			a.says = append(a.says, s)
+		masked := mask.Message(a.secrets.Learned(strings.TrimSpace(s)), kinds.MaxMessage)
+		if !a.said(masked) {
+			a.says = append(a.says, masked)
 		}
 	}
 }
