@@ -26,17 +26,12 @@ import (
 	"fathom/watchers/stored"
 )
 
-// exitFindings is for --fail-on, so that a script can tell findings from an audit that has not worked.
-const exitFindings exitCode = 3
-
 type auditFlags struct {
 	out, to, failOn, since, exceptions string
 	secrets, all, printRole, fullRole  bool
 	failOnUnknown                      bool
 	timeout                            time.Duration
 }
-
-var severities = []string{finding.Info.String(), finding.Warning.String(), finding.Critical.String()}
 
 func newAudit(f *flags) *cobra.Command {
 	var a auditFlags
@@ -156,7 +151,7 @@ func (a auditFlags) exitCodeOf(r *audit.Report) error {
 
 	switch {
 	case a.failOn != "" && r.Fails(least), a.failOnUnknown && r.HasUnknown(least):
-		return exitFindings
+		return exitCode(exitBad)
 	case r.ReadFailedBeyondKubelets(), isGate && r.ReadFailed():
 		return exitCode(exitFailed)
 	default:

@@ -17,12 +17,6 @@ import (
 	"fathom/theme"
 )
 
-// The exit codes of follow, besides 0 and exitFailed.
-const (
-	exitNotComplete exitCode = 3
-	exitTimedOut    exitCode = 4
-)
-
 type followFlags struct {
 	isRecursive            bool
 	out, selector, release string
@@ -138,7 +132,7 @@ func (o followFlags) exitCodeOf(summary rollout.Summary) error {
 	}
 
 	if o.failOn != "" && len(summary.Warnings) > 0 {
-		return exitNotComplete
+		return exitCode(exitBad)
 	}
 	return exitCodeOfOutcomes(outcomes)
 }
@@ -151,11 +145,11 @@ func exitCodeOfOutcomes(all []rollout.Outcome) error {
 
 	switch {
 	case slices.ContainsFunc(all, hasEndedBadly):
-		return exitNotComplete
+		return exitCode(exitBad)
 	case slices.Contains(all, rollout.Unknown):
 		return exitCode(exitFailed)
 	case slices.Contains(all, rollout.TimedOut):
-		return exitTimedOut
+		return exitCode(exitTimedOut)
 	default:
 		return nil
 	}

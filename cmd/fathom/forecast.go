@@ -178,7 +178,7 @@ func (o forecastFlags) exitCodeOf(result *forecast.Result) error {
 	for _, found := range result.Findings {
 		isAsked := found.IsUnknown() && o.failOnUnknown || !found.IsUnknown() && o.failOn != ""
 		if isAsked && found.Severity >= least {
-			return exitFindings
+			return exitCode(exitBad)
 		}
 	}
 

@@ -14,12 +14,6 @@ import (
 	"fathom/ui/term"
 )
 
-// Exit codes, in addition to 128 plus the number of a signal.
-const (
-	exitFailed = 1
-	exitUsage  = 2
-)
-
 // usageError is an error in the command line.
 type usageError struct{ error }
 
@@ -68,11 +62,6 @@ func execute(args []string) int {
 	}
 	return exitFailed
 }
-
-// exitCode is an error that has already been reported.
-type exitCode int
-
-func (e exitCode) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
 
 // stdout is the output of all commands. They do not have to check for errors when they print, because the command fails
 // at the end if anything could not be written.

@@ -22,9 +22,6 @@ import (
 	"fathom/views"
 )
 
-// exitBad is the exit code for a snapshot that should not be relied on.
-const exitBad = 3
-
 func newSnapshot(f *flags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "snapshot", Short: "Save, inspect or test-restore an etcd snapshot",
