@@ -28,6 +28,7 @@ type Reader struct {
 	from   Sources
 	Object revisions.Object // has no name if the key does not belong to an object
 	etcd   *keySource       // nil without etcd
+	isKey  bool             // the user has asked for a key of etcd, not for an object
 
 	stored   []*Row // from etcd, newest first
 	older    []*Row // from other sources
@@ -46,7 +47,7 @@ type Progress struct {
 
 // NewReader returns a reader that has not read anything yet. The object is stored in etcd under key, or else under other.
 func NewReader(from Sources, o revisions.Object, key, other string) *Reader {
-	p, prefix := &Reader{from: from, Object: o, etcd: from.keySource(key, other)}, ""
+	p, prefix := &Reader{from: from, Object: o, etcd: from.keySource(key, other), isKey: o.Name == ""}, ""
 	if p.etcd != nil {
 		prefix = p.etcd.keys.Prefix()
 	}
@@ -75,6 +76,13 @@ func (p *Reader) readNext(ctx context.Context) error {
 	if p.etcd == nil {
 		return p.readOlder(ctx, "Without etcd,")
 	}
+	if !p.isKey && len(p.stored) == 0 {
+		if why := p.from.Chooser.WhyNotRunning(ctx); why != "" {
+			p.etcd = nil
+			return p.readOlder(ctx, "etcd was not read: "+why+". Without etcd data,")
+		}
+	}
+
 	etcd := p.etcd
 	err := p.nextPage(ctx)
 	switch {

@@ -22,6 +22,7 @@ import (
 	"fathom/keymap"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/watchers/stored"
 )
 
 const webKey = "/registry/deployments/shop/web"
@@ -180,6 +181,38 @@ func TestHistoryGoesBeyondEtcd(t *testing.T) {
 	wantTold(t, got, append(newest, "09:30:01; image web:1 → 2; kubectl-set; ReplicaSet 2", "09:00:00; created; kubectl-create; metadata")...)
 	if out := testviews.Frame(p, 198, 40); !strings.Contains(out, "Older changes come from its ReplicaSets and managedFields and may be incomplete.") {
 		t.Errorf("what is known of the time before is not said:\n%s", out)
+	}
+}
+
+// etcd bypasses RBAC, and another cluster's etcd has another object's history. Its keys can still be asked for.
+func TestAnObjectsHistoryUsesOnlyAnEtcdThatMayStandIn(t *testing.T) {
+	for why, c := range map[string]struct{ uid, as string }{
+		"would bypass impersonation": {"u", "jane"},
+		"belongs to another cluster": {"other", ""},
+	} {
+		create := entry("kubectl-create", "09:00:00", ownsImage)
+		s := testetcd.Start(t)
+		s.Set(webKey, deployment(2, "web:only-in-etcd", 0, create))
+		s.Set(webKey, deployment(2, "web:2", 0, create))
+		s.Set("/registry/namespaces/kube-system", testapi.KubeSystem(c.uid))
+		s.ReportStatus()
+
+		srv := serveWeb(t, deployment(2, "web:2", 0, create))
+		srv.SetCluster("u")
+
+		env := testenv.Of(t, testviews.OpenAPI(t, srv, true, func(o *cluster.Options) {
+			o.Etcd = cluster.EtcdOptions{Endpoints: []string{s.URL}, Env: func(string) string { return "" }}
+			o.Flags.Impersonate = &c.as
+		}))
+		env.Source = stored.NewChooser(env.Group, env.Cluster, env.Hub, stored.FileOptions{})
+
+		p, got := historyOf(t, env, webObject)
+		if frame := testviews.Frame(p, 198, 40); strings.Contains(strings.Join(got, "\n"), "etcd") || !strings.Contains(frame, why) {
+			t.Errorf("%s: %q\n%s", why, got, frame)
+		}
+		if _, got = historyOf(t, env, pane.Object{Key: webKey}); !strings.Contains(strings.Join(got, "\n"), "only-in-etcd") {
+			t.Errorf("%s: the key has %q", why, got)
+		}
 	}
 }
 

@@ -85,6 +85,26 @@ func (h *History) standingInFor(cause error) *History {
 	return &interim
 }
 
+// WhyNotRunning says why the running etcd must not be asked for the past of an object that is shown, or returns "".
+func (ch *Chooser) WhyNotRunning(ctx context.Context) string {
+	if ch == nil || ch.etcd == nil || ch.standsIn() {
+		return ""
+	}
+	if from := ch.Choice().From; from == ch.etcd || from != nil && !from.Saved.IsZero() {
+		return ""
+	}
+	if ch.impersonates() {
+		return bypassesImpersonation
+	}
+
+	if ch.cluster.Recognize(ctx); ch.cluster.Recognition().Verdict() == cluster.Different {
+		return "this etcd belongs to another cluster"
+	}
+	return ""
+}
+
+const bypassesImpersonation = "reading etcd would bypass impersonation"
+
 // runningHistory applies the rules for etcd as a source.
 func (ch *Chooser) runningHistory(ctx context.Context) (*History, error) {
 	chosen := ch.etcd != nil && ch.Choice().From == ch.etcd
@@ -98,7 +118,7 @@ func (ch *Chooser) runningHistory(ctx context.Context) (*History, error) {
 	case chosen || ch.standsIn():
 		return ch.etcd.History(ctx)
 	case ch.impersonates():
-		return &History{Why: "reading etcd would bypass impersonation"}, nil
+		return &History{Why: bypassesImpersonation}, nil
 	}
 
 	if ch.cluster.Recognition().Verdict() != cluster.Different {
