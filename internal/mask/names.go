@@ -114,19 +114,26 @@ func SecretName(name string) bool {
 }
 
 // SecretKey reports whether the name of an etcd key suggests that its value is secret. It examines the last segment,
-// "/config/db/password", and the one before it, "/app/tokens/stripe", unless the last one shows that the value only
+// "/config/db/password", and all before it, "/app/tokens/live/stripe", unless the last one shows that the value only
 // describes the secret, "/app/password/length".
 func SecretKey(key string) bool {
-	segments := strings.Split(strings.Trim(key[max(0, len(key)-2*maxName):], "/"), "/")
-	last := segments[len(segments)-1]
-	if SecretName(last) {
+	key = strings.Trim(key, "/")
+	parents := key[:strings.LastIndexByte(key, '/')+1]
+	name := key[len(parents):]
+
+	if SecretName(name) {
 		return true
 	}
-	if _, last := lastWords(last); len(segments) < 2 || aboutSecrets[last] {
+	if _, last := lastWords(name); aboutSecrets[last] {
 		return false
 	}
-	in := segments[len(segments)-2]
-	return SecretName(in) || holdsSecrets(in)
+
+	for parent := range strings.SplitSeq(parents, "/") {
+		if SecretName(parent) || holdsSecrets(parent) {
+			return true
+		}
+	}
+	return false
 }
 
 // SecretAt reports whether the whole value of a key is secret because of the key's name.

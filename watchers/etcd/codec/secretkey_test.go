@@ -10,7 +10,10 @@ import (
 
 // What a key's own name calls secret is masked, whatever it is, in a difference too, and can be edited around.
 func TestSecretByTheNameOfItsKey(t *testing.T) {
-	for _, key := range []string{"/config/db/password", "/app/tokens/api_key", "app.db.password", "/shop/DB_PASSWORD", "/shop/password/current", "/app/tokens/stripe", "/jwt/signing-key/"} {
+	for _, key := range []string{
+		"/config/db/password", "/app/tokens/api_key", "app.db.password", "/shop/DB_PASSWORD", "/shop/password/current", "/app/tokens/stripe", "/jwt/signing-key/",
+		"/passwords/2024/jane", "/tokens/" + strings.Repeat("team/", 50) + "jane",
+	} {
 		for _, value := range []string{hush, hush + "\n", `"` + hush + `"`, `{"a":"` + hush + `"}`, `["` + hush + `"]`, "\x00\xff" + hush} {
 			d := Decode(key, []byte(value), Options{})
 			if tells(d) || !d.Masked || !slices.Equal(d.Keys, []string{mask.Everything}) || !strings.Contains(d.Note, "key name suggests") {
@@ -39,6 +42,7 @@ func TestSecretByTheNameOfItsKey(t *testing.T) {
 	for key, value := range map[string]string{
 		"/registry/example.io/widgets/shop/password": string(object), "/registry/configmaps/shop/token": string(object),
 		"/config/db/user": hush, "/config/db/password_file": hush, "/app/tokens/count": hush, "/app/public_key": hush, "/password/policy": hush, "/config/monkey": hush,
+		"/passwords/2024/count": hush, "/registry/example.io/passwords/shop/web": string(object),
 	} {
 		if d := Decode(key, []byte(value), Options{}); !tells(d) || d.Masked {
 			t.Errorf("%s is masked: %+v", key, d)
