@@ -9,6 +9,7 @@ import (
 
 	"fathom/internal/config/settings"
 	"fathom/internal/figure"
+	"fathom/internal/mask"
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/views"
@@ -154,9 +155,9 @@ func fieldColumn(c settings.Column) Column {
 			case m == nil:
 				return ""
 			case c.Label == "":
-				return string(m.Labels)
+				return maskedLabels(m.Labels)
 			}
-			return m.Labels.Get(c.Label)
+			return mask.Line(m.Labels.Get(c.Label))
 		}
 	}
 	width := 20
@@ -190,6 +191,17 @@ func fieldColumn(c settings.Column) Column {
 			return order(s)
 		},
 	}
+}
+
+// maskedLabels masks each value by its form alone, as in YAML: a label such as password=db names a Secret.
+func maskedLabels(labels kinds.Labels) string {
+	all := strings.Split(string(labels), ",")
+	for i, label := range all {
+		if key, value, found := strings.Cut(label, "="); found {
+			all[i] = key + "=" + mask.Line(value)
+		}
+	}
+	return strings.Join(all, ",")
 }
 
 // emptyColumn stands for a column that the list does not have.
