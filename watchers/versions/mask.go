@@ -3,14 +3,13 @@ package versions
 import (
 	"encoding/json"
 	"hash/maphash"
-	"maps"
 	"reflect"
 	"slices"
 
 	"github.com/tidwall/gjson"
-	"google.golang.org/protobuf/encoding/protowire"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/internal/mask"
 	"fathom/watchers"
@@ -22,13 +21,8 @@ const mostCleanSpecs = 200_000
 
 const mostTextBytes = 16 << 20
 
-var (
-	// withoutSpec leaves what a status update may have changed. managedFields only repeat other fields.
-	withoutSpec = encoded.Drop(encoded.Spec).Into(encoded.Metadata, encoded.Drop(managedFieldsField))
-
-	withoutMetadata    = encoded.Drop(encoded.Metadata)
-	withoutAnnotations = encoded.Drop(encoded.Annotations)
-)
+// withoutSpec leaves what a status update may have changed. managedFields only repeat other fields.
+var withoutSpec = encoded.Drop(encoded.Spec).Into(encoded.Metadata, encoded.Drop(managedFieldsField))
 
 // masker applies the rules of an export that need no Secret values. It is not safe for concurrent use.
 type masker struct {
@@ -86,7 +80,7 @@ func (m *masker) mask(value []byte) []byte {
 		m.cleanSpecs[hashPodSpec(value)] = struct{}{}
 		return withAnnotations(value, masked.GetAnnotations())
 	case !isPod && reflect.DeepEqual(original.Object, masked.Object):
-		return value
+		return withKnownFields(value)
 	}
 
 	text, _ := json.Marshal(masked.Object) // it was decoded
@@ -199,24 +193,33 @@ func differsOnlyInAnnotations(original, masked *unstructured.Unstructured) bool 
 	return reflect.DeepEqual(original.Object, masked.Object)
 }
 
-// withAnnotations replaces those of a pod in protobuf that has been decoded before.
-func withAnnotations(pod []byte, annotations map[string]string) []byte {
-	const keyField, valueField = 1, 2
-
-	raw := encoded.Unwrap(pod)
-	metadata, _ := withoutAnnotations.Apply(nil, encoded.BytesField(raw, encoded.Metadata))
-
-	for _, key := range slices.Sorted(maps.Keys(annotations)) {
-		entry := appendField(appendField(nil, keyField, []byte(key)), valueField, []byte(annotations[key]))
-		metadata = appendField(metadata, encoded.Annotations, entry)
+// withKnownFields drops the fields of an object in protobuf that are newer than fathom's types, because they were not examined.
+// It returns nil if the object cannot be decoded.
+func withKnownFields(value []byte) []byte {
+	if encoded.IsJSON(value) {
+		return value
 	}
 
-	raw, _ = withoutMetadata.Apply(appendField(make([]byte, 0, len(pod)), encoded.Metadata, metadata), raw)
-	return encoded.WithKind(raw, "v1", "Pod")
+	object, kind, err := scheme.Codecs.UniversalDeserializer().Decode(value, nil, nil)
+	typed, isMessage := object.(interface{ Marshal() ([]byte, error) })
+	if err != nil || !isMessage {
+		return nil
+	}
+
+	raw, _ := typed.Marshal() // it was decoded
+	return encoded.WithKind(raw, kind.GroupVersion().String(), kind.Kind)
 }
 
-func appendField(dst []byte, field protowire.Number, value []byte) []byte {
-	return protowire.AppendBytes(protowire.AppendTag(dst, field, protowire.BytesType), value)
+// withAnnotations is [withKnownFields] for a pod in protobuf, and replaces its annotations.
+func withAnnotations(value []byte, annotations map[string]string) []byte {
+	var pod corev1.Pod
+	if pod.Unmarshal(encoded.Unwrap(value)) != nil {
+		return nil
+	}
+
+	pod.Annotations = annotations
+	raw, _ := pod.Marshal() // it was decoded
+	return encoded.WithKind(raw, "v1", "Pod")
 }
 
 // differsBehindMasks is for two masked versions with the same spec. If their statuses are the same too, what was written is masked.

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/encoding/protowire"
 	corev1 "k8s.io/api/core/v1"
 
 	"fathom/watchers/encoded"
@@ -251,6 +252,27 @@ func TestAPodWithACleanSpecIsStillExamined(t *testing.T) {
 		for range 2 {
 			if got := string(masker.mask(encoded.WithKind(raw, "v1", "Pod"))); strings.Contains(got, "ZQX") || !strings.Contains(got, "app") {
 				t.Errorf("got %q", got)
+			}
+		}
+	}
+}
+
+func TestFieldsOfANewerKubernetesAreNotWrittenUnexamined(t *testing.T) {
+	field := func(number protowire.Number, value []byte) []byte {
+		return protowire.AppendBytes(protowire.AppendTag(nil, number, protowire.BytesType), value)
+	}
+	metadata := field(encoded.Metadata, field(1, []byte("web")))
+	newer := field(999, []byte("password=ZQXsecret1"))
+
+	for _, kind := range []string{"Pod", "Node"} {
+		for _, part := range []protowire.Number{encoded.Metadata, encoded.Spec, encoded.Status} {
+			masker := newMasker()
+
+			for range 2 { // the second time, a pod's spec is known
+				raw := append(field(part, newer), metadata...)
+				if got := string(masker.mask(encoded.WithKind(raw, "v1", kind))); strings.Contains(got, "ZQX") || !strings.Contains(got, "web") {
+					t.Errorf("%s, field %d: got %q", kind, part, got)
+				}
 			}
 		}
 	}
