@@ -21,7 +21,7 @@ type Coverage struct {
 
 	spans    []span                 // by their beginning
 	renewals map[string][]time.Time // of each server's Lease, sorted
-	overlaps bool                   // some lines were read twice
+	repeats  bool                   // one file has some lines twice
 }
 
 // span is the period of one file.
@@ -65,7 +65,7 @@ func (c *Coverage) finish(readAt time.Time) {
 	for server, times := range c.renewals {
 		slices.SortFunc(times, time.Time.Compare)
 		c.renewals[server] = slices.CompactFunc(times, time.Time.Equal)
-		c.overlaps = c.overlaps || len(c.renewals[server]) < len(times)
+		c.repeats = c.repeats || len(c.renewals[server]) < len(times)
 	}
 
 	for _, s := range c.spans {
@@ -168,8 +168,8 @@ func (c *Coverage) Describe() string {
 	if c.Torn+c.Overlong > 0 {
 		text += " Skipped " + figure.Count(c.Torn) + " torn and " + figure.Plural(c.Overlong, "overlong line") + "."
 	}
-	if c.overlaps {
-		text += " The files overlap, so some requests are counted twice."
+	if c.repeats {
+		text += " A file repeats its own lines, so some requests are counted twice."
 	}
 	if len(c.Problems) > 0 {
 		text += " Problems in " + figure.Plural(len(c.Problems), "file") + ": " + c.Problems[0].Error()

@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -44,14 +43,14 @@ type reader struct {
 
 	read, size int64
 	percent    int
-	// linesRead has the length of each file by its first event, so that a copy is not counted again.
-	linesRead map[[sha256.Size]byte]int
+	earlier    earlierFiles
+	hasOneFile bool
 }
 
 // Read calls visit for each event, in no particular order. The event is reused afterwards. It fails only if ctx ends or
 // no file can be read; the coverage has all other problems.
 func (l Log) Read(ctx context.Context, options Options, visit func(*Event)) (*Coverage, error) {
-	r := &reader{Options: options, visit: visit, lines: bufio.NewReaderSize(nil, 1<<20), linesRead: map[[sha256.Size]byte]int{}}
+	r := &reader{Options: options, visit: visit, lines: bufio.NewReaderSize(nil, 1<<20), hasOneFile: len(l.Files) == 1}
 	r.coverage = Coverage{Node: l.Node, Since: options.Since, renewals: map[string][]time.Time{}}
 	began := time.Now()
 
@@ -200,11 +199,12 @@ func (r *reader) readFile(ctx context.Context, name string, file archive.File) e
 	head = slices.Clone(head)
 
 	var (
-		found          span
-		first          [sha256.Size]byte
-		lines, already int
-		failure        error
+		found   span
+		hashes  []uint64
+		lines   int
+		failure error
 	)
+	isOnlyFile := r.hasOneFile && entry == ""
 
 	for record := range r.records {
 		if record.isLast() {
@@ -216,19 +216,19 @@ func (r *reader) readFile(ctx context.Context, name string, file archive.File) e
 
 		lines++
 		switch event := &record.event; {
-		case lines <= already:
 		case record.err == errOverlong:
 			found.skip(&found.overlong)
 		case len(record.line) == 0:
 		case !record.isEvent:
 			found.skip(&found.torn)
 		default:
-			if found.from.IsZero() {
-				first = sha256.Sum256(record.line)
-				already = r.linesRead[first]
-			}
-			if found.add(event); lines <= already {
+			found.add(event)
+			if r.earlier.have(record) {
 				continue
+			}
+
+			if !isOnlyFile {
+				hashes = append(hashes, hashOf(record))
 			}
 			if r.coverage.addRenewal(event); !event.At.Before(r.Since) {
 				r.visit(event)
@@ -238,7 +238,7 @@ func (r *reader) readFile(ctx context.Context, name string, file archive.File) e
 
 	switch {
 	case !found.from.IsZero():
-		r.linesRead[first] = max(lines, already)
+		r.earlier.add(found, hashes)
 		r.coverage.spans = append(r.coverage.spans, found)
 	case found.torn+found.overlong > 0:
 		r.note(whyNoEvents(name, head))

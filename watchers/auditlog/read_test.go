@@ -123,15 +123,34 @@ func TestRotated(t *testing.T) {
 	}
 }
 
-func TestOverlapIsReported(t *testing.T) {
+func TestOverlappingFilesCountOnce(t *testing.T) {
+	ada, bob := ada+"\n", bob+"\n"
+	cy := testaudit.Lines(testaudit.Request{At: 2, User: "cy", Verb: "get"})
+
+	for name, c := range map[string]struct {
+		texts []string
+		want  string
+	}{
+		"the end of the first":   {[]string{ada + bob, bob + cy}, "[ada bob cy]"},
+		"the start of the first": {[]string{bob + cy, ada + bob}, "[bob cy ada]"},
+		"within the first":       {[]string{ada + bob + cy, bob}, "[ada bob cy]"},
+		"another server":         {[]string{ada + bob, cy}, "[ada bob cy]"},
+	} {
+		if got := summary(t, c.texts...); got != c.want+" torn 0 overlong 0 problems 0" {
+			t.Errorf("%s: %s", name, got)
+		}
+	}
+}
+
+func TestRepeatsWithinAFileAreReported(t *testing.T) {
 	renewal := testaudit.Lines(testaudit.Request{At: 3, User: "system:apiserver", Verb: "update", Resource: "leases", Name: "apiserver-a"})
 
-	for other, want := range map[string]bool{ada + "\n" + renewal: true, renewal: false} {
-		log := Log{Files: []string{testaudit.File(t, renewal), testaudit.File(t, other)}}
+	for other, want := range map[string]bool{renewal + renewal: true, renewal: false} {
+		log := Log{Files: []string{testaudit.File(t, other), testaudit.File(t, ada+"\n"+renewal)}}
 
 		covered, err := log.Read(t.Context(), Options{}, func(*Event) {})
 		if err != nil || strings.Contains(covered.Describe(), "counted twice") != want {
-			t.Errorf("overlap %v: %+v, %v", want, covered, err)
+			t.Errorf("repeats %v: %+v, %v", want, covered, err)
 		}
 	}
 }
