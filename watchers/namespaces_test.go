@@ -76,3 +76,21 @@ func TestSeveralNamespaces(t *testing.T) {
 		})
 	}
 }
+
+func TestAPatternIsReadInNamespacesThatWereNotListed(t *testing.T) {
+	testclock.Run(t, "namespaces are forbidden", func(t *testing.T) {
+		r := newRBAC(t, "shop", "team-a")
+		h := hubOf(r.a, calm(Options{}))
+
+		for selection, want := range map[string][]string{"shop,team-*": {""}, "shop,team-a": {"shop", "team-a"}} {
+			var got []string
+			err := h.InEachNamespace(t.Context(), selection, func(namespace string) error {
+				got = append(got, namespace)
+				return nil
+			})
+			if err != nil || !slices.Equal(got, want) {
+				t.Errorf("%s: read %q, %v, want %q", selection, got, err, want)
+			}
+		}
+	})
+}

@@ -348,14 +348,15 @@ func (n *spaces) names(ctx context.Context, h *Hub, selection string) (names []s
 	return names[:min(len(names), maxParts)], total
 }
 
-// InEachNamespace calls read with each namespace of a selection. If there are too many, it calls read once for all namespaces;
-// others are then among what is read.
+// InEachNamespace calls read with each namespace of a selection. If there are too many, or unlisted ones may match its pattern, it
+// calls read once for all namespaces; others are then among what is read.
 func (h *Hub) InEachNamespace(ctx context.Context, selection string, read func(namespace string) error) error {
 	if selection == "" || !Several(selection) {
 		return read(selection)
 	}
 	names, total := h.spaces.names(ctx, h, selection)
-	if total > len(names) {
+	mayMatchOthers := strings.Contains(selection, "*") && !h.spaces.known.Load()
+	if total > len(names) || mayMatchOthers {
 		return read("")
 	}
 	for _, name := range names {
