@@ -169,7 +169,7 @@ func podKind() Kind {
 			return r.GetNamespace(), r.GetName(), may
 		}},
 		Columns: []list.Column{
-			list.Ratio("READY", "ready", func(p P) (int32, int32) { return p.ReadyCount, p.ContainerCount }),
+			podReadyColumn(),
 			status, health,
 			restarts.WithPriority(2),
 			list.Word("IP", "ip", func(p P) string { return p.IP }).WithWidth(15).WithMax(26).MadeOf("0123456789abcdef.:").WithPriority(5),

@@ -37,6 +37,9 @@ func NotePod(j *rules.Index, p *kinds.PodRow, clock *rules.Clock) {
 // PodHealth returns the verdict on a pod, but for a fault not its cause, which takes events. It is fast enough to sort 150,000 pods by.
 func PodHealth(p *kinds.PodRow, now time.Time) finding.Verdict {
 	class := p.ClassAt(now)
+	if class == kinds.PodRunning && p.QoS == kinds.UnknownQoS && !p.InSlowLoop(now) {
+		return finding.Verdict{Finding: finding.Finding{Why: "The container runtime does not know whether the pod is ready."}}
+	}
 	if class == kinds.PodRunning && !p.InSlowLoop(now) {
 		return finding.Is(finding.Fine, "")
 	}
