@@ -157,11 +157,11 @@ func (r *Report) component(c string) (finding.Health, []string) {
 		if probe := r.unconfirmedProbe(c); probe != "" {
 			return finding.Unknown, append([]string{"responding, but " + probe + " could not be verified"}, facts...)
 		}
-		if r.Work != nil && r.Work.Unread[c] != "" {
-			facts = append(facts, "backlog not read: "+mask.Text(r.Work.Unread[c]))
-		}
 		if waiting := len(r.backlogOf(c)); waiting > 0 {
 			facts = append(facts, figure.Plural(waiting, "object")+" waiting")
+		}
+		if r.Work != nil && r.Work.Unread[c] != "" {
+			return finding.Unknown, append([]string{"responding, but its backlog is unknown: " + mask.Text(r.Work.Unread[c])}, facts...)
 		}
 		return finding.Fine, append([]string{"responding"}, facts...)
 	case answer.Code != 0:

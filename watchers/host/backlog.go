@@ -3,6 +3,7 @@ package host
 import (
 	"context"
 	"fmt"
+	"iter"
 	"path"
 	"regexp"
 	"slices"
@@ -20,6 +21,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/cluster/typed"
+	"fathom/internal/figure"
 	"fathom/internal/run"
 )
 
@@ -36,8 +38,10 @@ type Waiting struct {
 const (
 	// Overdue is how long work may wait on a working control plane.
 	Overdue = 30 * time.Second
-	// backlogSample is how many workloads of each kind are read.
-	backlogSample = 200
+	// mostWaiting is how many objects a backlog names.
+	mostWaiting = 200
+	// Of each kind, mostPages pages are read, which spares a control plane that is in trouble. Beyond them, the backlog is unknown.
+	backlogPage, mostPages = 500, 10
 )
 
 // readLastingBacklog returns what is overdue in two reads, because the object's times may be of an earlier change.
@@ -60,37 +64,68 @@ func readLastingBacklog(ctx context.Context, client *cluster.REST, now time.Time
 func readBacklog(ctx context.Context, client *cluster.REST, now time.Time) (backlog []Waiting, unread map[string]string) {
 	unread = map[string]string{}
 
-	collectFor := func(component string) func(runtime.Object, error) {
-		return func(list runtime.Object, err error) {
+	read := func(component string, objects iter.Seq2[runtime.Object, error]) {
+		for object, err := range objects {
 			if err != nil {
 				unread[component] = cluster.Explain(err)
-				return
-			}
-
-			objects, _ := meta.ExtractList(list) // all are lists
-			for _, object := range objects {
-				if w := waitingOf(object); w.State != "" && now.Sub(w.Since) > Overdue && len(backlog) < backlogSample {
-					w.Component = component
-					backlog = append(backlog, w)
-				}
+			} else if w := waitingOf(object); w.State != "" && now.Sub(w.Since) > Overdue && len(backlog) < mostWaiting {
+				w.Component = component
+				backlog = append(backlog, w)
 			}
 		}
 	}
 
-	sample := metav1.ListOptions{Limit: backlogSample}
-	collect := collectFor(ControllerManager)
-	collect(typed.AppsV1(client).Deployments("").List(ctx, sample))
-	collect(typed.AppsV1(client).ReplicaSets("").List(ctx, sample))
-	collect(typed.AppsV1(client).DaemonSets("").List(ctx, sample))
-	collect(typed.AppsV1(client).StatefulSets("").List(ctx, sample))
-	collect(typed.BatchV1(client).Jobs("").List(ctx, sample))
-	collect(typed.CertificatesV1(client).CertificateSigningRequests().List(ctx, sample))
-
 	// The watch cache answers these. With a limit, etcd would be scanned for the few that match.
-	collect(typed.CoreV1(client).Namespaces().List(ctx, metav1.ListOptions{FieldSelector: "status.phase=Terminating", ResourceVersion: "0"}))
-	collectFor(Scheduler)(typed.CoreV1(client).Pods("").List(ctx, metav1.ListOptions{FieldSelector: "spec.nodeName=", ResourceVersion: "0"}))
+	terminating := metav1.ListOptions{FieldSelector: "status.phase=Terminating", ResourceVersion: "0"}
+	unscheduled := metav1.ListOptions{FieldSelector: "spec.nodeName=", ResourceVersion: "0"}
+	paged := metav1.ListOptions{Limit: backlogPage}
+
+	// The kinds with the most objects come last, so that they do not take the time of the others.
+	apps := typed.AppsV1(client)
+	read(Scheduler, listAll(ctx, "pods", typed.CoreV1(client).Pods("").List, unscheduled))
+	read(ControllerManager, listAll(ctx, "Namespaces", typed.CoreV1(client).Namespaces().List, terminating))
+	read(ControllerManager, listAll(ctx, "CSRs", typed.CertificatesV1(client).CertificateSigningRequests().List, paged))
+	read(ControllerManager, listAll(ctx, "DaemonSets", apps.DaemonSets("").List, paged))
+	read(ControllerManager, listAll(ctx, "StatefulSets", apps.StatefulSets("").List, paged))
+	read(ControllerManager, listAll(ctx, "Deployments", apps.Deployments("").List, paged))
+	read(ControllerManager, listAll(ctx, "Jobs", typed.BatchV1(client).Jobs("").List, paged))
+	read(ControllerManager, listAll(ctx, "ReplicaSets", apps.ReplicaSets("").List, paged))
 
 	return backlog, unread
+}
+
+type objectList interface {
+	runtime.Object
+	GetContinue() string
+}
+
+// listAll yields the objects of a list page by page, and then an error if they were not all.
+func listAll[L objectList](
+	ctx context.Context, kinds string, list func(context.Context, metav1.ListOptions) (L, error), options metav1.ListOptions,
+) iter.Seq2[runtime.Object, error] {
+	return func(yield func(runtime.Object, error) bool) {
+		for range mostPages {
+			page, err := list(ctx, options)
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+
+			objects, _ := meta.ExtractList(page) // all are lists
+			for _, object := range objects {
+				if !yield(object, nil) {
+					return
+				}
+			}
+
+			options.Continue = page.GetContinue()
+			if options.Continue == "" {
+				return
+			}
+		}
+
+		yield(nil, fmt.Errorf("there are more than %s %s", figure.Count(mostPages*backlogPage), kinds))
+	}
 }
 
 // waitingOf returns no State if the object does not wait.

@@ -24,12 +24,14 @@ func latestServiceChange(ctx context.Context, client *cluster.REST, now time.Tim
 	const proxied = "!" + corev1.IsHeadlessService + ",!service.kubernetes.io/service-proxy-name," +
 		discoveryv1.LabelManagedBy + "=endpointslice-controller.k8s.io"
 
-	list, err := typed.DiscoveryV1(client).EndpointSlices("").List(ctx, metav1.ListOptions{LabelSelector: proxied, Limit: backlogSample})
-	if err != nil {
-		return latest
-	}
+	options := metav1.ListOptions{LabelSelector: proxied, Limit: backlogPage}
 
-	for _, slice := range list.Items {
+	for object, err := range listAll(ctx, "EndpointSlices", typed.DiscoveryV1(client).EndpointSlices("").List, options) {
+		if err != nil {
+			break
+		}
+
+		slice := object.(*discoveryv1.EndpointSlice)
 		at, _ := time.Parse(time.RFC3339, slice.Annotations[corev1.EndpointsLastChangeTriggerTime])
 		if at.After(latest.at) && now.Sub(at) > Overdue {
 			latest = serviceChange{slice.Namespace, slice.Labels[discoveryv1.LabelServiceName], at}

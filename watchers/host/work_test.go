@@ -1,11 +1,15 @@
 package host
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
 
+	batchv1 "k8s.io/api/batch/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes/scheme"
 )
 
@@ -34,6 +38,29 @@ func TestWhatWaits(t *testing.T) {
 		object, _, err := scheme.Codecs.UniversalDeserializer().Decode([]byte("---\n"+manifest), nil, nil)
 		if got := waitingOf(object); err != nil || (got.State != "") != waits {
 			t.Errorf("%s: %+v, %v", manifest, got, err)
+		}
+	}
+}
+
+func TestBacklogIsReadToItsEndOrUnknown(t *testing.T) {
+	for pages, want := range map[int]string{1: "1 <nil>", 3: "3 <nil>", mostPages + 1: "10 there are more than 5,000 Jobs"} {
+		list := func(_ context.Context, options metav1.ListOptions) (*batchv1.JobList, error) {
+			page := &batchv1.JobList{Items: make([]batchv1.Job, 1)}
+			if len(options.Continue) < pages-1 {
+				page.Continue = options.Continue + "+"
+			}
+			return page, nil
+		}
+
+		var objects int
+		var failure error
+		for object, err := range listAll(t.Context(), "Jobs", list, metav1.ListOptions{}) {
+			if failure = err; object != nil {
+				objects++
+			}
+		}
+		if got := fmt.Sprint(objects, " ", failure); got != want {
+			t.Errorf("%d pages: got %q, want %q", pages, got, want)
 		}
 	}
 }
