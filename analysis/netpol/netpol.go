@@ -103,6 +103,28 @@ type Policy struct {
 	priority int32
 }
 
+// PodLabelKeys returns the keys by which it tells pods apart, as its subjects or as their peers. They may repeat.
+func (p *Policy) PodLabelKeys() (keys []string) {
+	peers := []peer{p.subject}
+	for _, rules := range p.rules {
+		for _, r := range rules {
+			peers = append(peers, r.peers...)
+		}
+	}
+
+	for _, peer := range peers {
+		if peer.pods == nil {
+			continue
+		}
+
+		requirements, _ := peer.pods.Requirements()
+		for _, r := range requirements {
+			keys = append(keys, r.Key())
+		}
+	}
+	return keys
+}
+
 // IsBaseline reports whether it only counts for pods that no NetworkPolicy isolates.
 func (p *Policy) IsBaseline() bool { return p.tier == baseline }
 

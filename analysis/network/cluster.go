@@ -16,6 +16,7 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/analysis/mesh"
 	"fathom/analysis/netpol"
@@ -87,6 +88,7 @@ type cluster struct {
 	slices     map[kinds.ObjectName][]*slice // by their service
 	configs    map[string]map[string]string  // by the name of the ConfigMap
 	policies   netpol.Policies
+	policyKeys sets.Set[string] // of the labels by which they select pods
 	plugins    netpol.Plugins
 	others     map[string][]kinds.ObjectName // the policies that are not evaluated, by namespace
 	unlisted   []string                      // the resources of other policies than NetworkPolicies that could not be read
@@ -107,6 +109,9 @@ type cluster struct {
 	mode       *proxyMode
 	table      []*Route
 	listeners  []*entry // of all gateways; filled with table
+
+	nodeTraits     map[string]nodeTraits // by node
+	dnsCacheStates map[string]agentState // by node
 }
 
 // ask returns a question about the network. It watches only the lists that it is given.
@@ -151,15 +156,21 @@ func newCluster(l lists) *cluster {
 	for _, m := range rowsOf[*config](l, configMaps) {
 		c.configs[m.Name] = m.data
 	}
+
+	c.policyKeys = sets.New[string]()
+	addPolicy := func(p *netpol.Policy) {
+		c.policies.Add(p)
+		c.policyKeys.Insert(p.PodLabelKeys()...)
+	}
 	for _, p := range rowsOf[*policy](l, policies) {
-		c.policies.Add(p.compiled)
+		addPolicy(p.compiled)
 	}
 
 	var clusterWide []string
 	for resource, kind := range netpol.ClusterWide {
 		clusterWide = append(clusterWide, resource+"."+netpol.Group)
 		for _, p := range rowsOf[*kinds.Custom[netpol.ClusterPolicy]](l, resource+"."+netpol.Group) {
-			c.policies.Add(p.Is.Compile(kind, p.Name))
+			addPolicy(p.Is.Compile(kind, p.Name))
 		}
 	}
 	c.clusterPolicyGap = l.WhyUnread(clusterWide...)
@@ -248,7 +259,8 @@ func (c *cluster) endAt(ip string) (e netpol.End) {
 // workload is the pods that belong together. The first is the one to go by: one that is ready, if there is any.
 type workload struct {
 	kinds.ObjectName
-	pods []*pod
+	pods   []*pod
+	groups [][]*pod // see [cluster.groupsOf]
 }
 
 // workloads returns those of a namespace, by name.
@@ -344,7 +356,7 @@ func (c *cluster) find(typed, current string) (*workload, error) {
 			return all[i]
 		}
 		if p := c.pod(namespace, n.Name); p != nil && is("Pod") {
-			return &workload{p.name(), []*pod{p}}
+			return &workload{ObjectName: p.name(), pods: []*pod{p}}
 		}
 		s := c.services[serviceName(namespace, n.Name)]
 		cronJob := kinds.ObjectName{Group: "batch", Kind: "CronJob", Namespace: namespace, Name: n.Name}
@@ -358,7 +370,7 @@ func (c *cluster) find(typed, current string) (*workload, error) {
 			})
 			if len(owned) > 0 { // one ReplicaSet of a Deployment
 				slices.SortFunc(owned, compareClients)
-				return &workload{w.ObjectName, owned}
+				return &workload{ObjectName: w.ObjectName, pods: owned}
 			}
 
 			if is("CronJob") && w.pods[0].IsOwnedBy(cronJob, nil) {

@@ -94,6 +94,7 @@ func (t *tracer) judgePolicies(servers []server) {
 			its, other := t.side(own, d), s.End
 			if d == netpol.Ingress {
 				its, other = t.sideOn(s.pod, d, t.client.Node), t.client
+				t.byNode = t.byNode || t.client.NodeLabels != nil && len(its.Policies) > 0 // a pod's own node is always let in
 			}
 			is := its.Decide(other, s.port)
 			gap = cmp.Or(gap, t.policyGap(own, is))

@@ -57,7 +57,7 @@ func Diagnose(ctx context.Context, r watchers.Reader, of kinds.Resource, selecti
 	isAsked := func(o kinds.ObjectName) bool { return o.Kind == of.Kind }
 
 	c := readRoutes(ctx, r, of, selection)
-	routes := c.judgeRoutes(isAsked)
+	routes := only(c.judgeRoutes(isAsked), func(r *Route) bool { return r.isDeclaredIn(selection) })
 	c.readControllers(ctx, routes, selection).doubtControllers(routes)
 
 	for _, route := range routes {
@@ -81,7 +81,7 @@ func Diagnose(ctx context.Context, r watchers.Reader, of kinds.Resource, selecti
 
 func readRoutes(ctx context.Context, r watchers.Reader, of kinds.Resource, selection string) *cluster {
 	l := lists{Lists: scan.Lists{Reader: r, Now: r.Now()}, once: map[string]listing{}}
-	l.read(ctx, watchers.Query{GVR: of.GVR, Namespace: selection, EachNamespace: true})
+	l.readRivals(ctx, of, selection)
 	l.read(ctx, watchers.Query{GVR: kinds.Services(), Namespace: selection, EachNamespace: true})
 
 	switch {
@@ -101,6 +101,10 @@ func readRoutes(ctx context.Context, r watchers.Reader, of kinds.Resource, selec
 	elsewhere := sets.New[string]()
 
 	for _, route := range draft.routes() {
+		if !route.isDeclaredIn(selection) {
+			continue
+		}
+
 		for _, b := range route.Backends {
 			if b.Namespace != "" && !watchers.Selects(selection, b.Namespace) {
 				elsewhere.Insert(b.Namespace)
@@ -126,6 +130,23 @@ func readRoutes(ctx context.Context, r watchers.Reader, of kinds.Resource, selec
 	}
 
 	return c
+}
+
+// readRivals reads the routes of all namespaces, because one outside the selection can hide one inside. If they cannot be read,
+// as by a tenant, it reads the selection.
+func (l lists) readRivals(ctx context.Context, of kinds.Resource, selection string) {
+	if selection != "" && l.read(coverage.Untracked(ctx), watchers.Query{GVR: of.GVR}).Conclusive() {
+		return
+	}
+
+	delete(l.once, of.GVR.GroupResource().String())
+	l.read(ctx, watchers.Query{GVR: of.GVR, Namespace: selection, EachNamespace: true})
+}
+
+// isDeclaredIn reports whether the route's object, or a canary of it, is in the selection.
+func (r *Route) isDeclaredIn(selection string) bool {
+	isSelected := func(b Backend) bool { return watchers.Selects(selection, b.declaredBy.Namespace) }
+	return watchers.Selects(selection, r.Object.Namespace) || slices.ContainsFunc(r.Backends, isSelected)
 }
 
 // readControllers returns a cluster with the Services and endpoints of the routes' controllers, which are seldom in the

@@ -84,7 +84,7 @@ type tracer struct {
 	dialed server // the address and port of the service, before kube-proxy changes them
 	vague  bool   // the client may be a pod after all
 	leaves bool   // it goes to an address that is no service or pod
-	byNode bool   // for a client on another node, the answer may differ
+	byNode bool   // for a client on another node, the answer may differ, even with the same [nodeTraits]
 	hops   []*Hop
 }
 

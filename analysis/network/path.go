@@ -121,42 +121,52 @@ func Path(from string, to Target, namespace string, certificates *Certificates) 
 	}, ofPods, ofServices, ofSystem, ofPolicies, ofMesh, when(net.ParseIP(to.Host) != nil, ofRanges), when(to.URL != nil, slices.Concat(ofRoutes, ofForeignRoutes)))
 }
 
-// mostClients is how many different pods of a workload are tried.
-const mostClients = 20
+// fromPod follows a connection from one pod of a workload.
+func (c *cluster) fromPod(w *workload, p *pod, follow func(*tracer) error) (*tracer, error) {
+	t := c.tracer(p)
+	h := t.hop(atClient, either(p.isTemplate(), w.ObjectName, p.name()), describe(w, p))
+	if h.State = when(p.IP == "" && !p.isTemplate(), Unknown); c.nodes[p.Node] != nil && c.nodes[p.Node].Lost {
+		h.Why += " That node has stopped posting status."
+		h.fails(Suspect, timeout, "Recover the node, or reschedule the pod.")
+	} else if !p.ready() { // the pods of a lost node are marked as not ready
+		h.doubt(c.nodeGap(p))
+	}
+
+	return t, follow(t)
+}
 
 // fromWorkload follows a connection from those pods of a workload that may fare differently, and returns the worst way.
 func (c *cluster) fromWorkload(w *workload, follow func(*tracer) error) (hops []*Hop, err error) {
-	type class struct {
-		owner      kinds.ObjectName
-		node, mesh string
-		labels     kinds.Labels
-	}
-	byNode, tried, fared := false, map[class]State{}, map[State]int{}
-	for _, p := range append(w.pods[:1:1], scan.ByName(slices.Clone(w.pods[1:]))...) {
-		of := func() class { return class{p.Owner, when(byNode, p.Node), p.mesh, p.Labels} }
-		state, known := tried[of()]
-		if n := c.nodes[p.Node]; hops != nil && (p.IP == "" || n != nil && n.Lost || !known && len(tried) == mostClients) {
-			continue
-		}
-		if !known {
-			t := c.tracer(p)
-			h := t.hop(atClient, either(p.isTemplate(), w.ObjectName, p.name()), describe(w, p))
-			if h.State = when(p.IP == "" && !p.isTemplate(), Unknown); c.nodes[p.Node] != nil && c.nodes[p.Node].Lost {
-				h.Why += " That node has stopped posting status."
-				h.fails(Suspect, timeout, "Recover the node, or reschedule the pod.")
-			} else if !p.ready() { // the pods of a lost node are marked as not ready
-				h.doubt(c.nodeGap(p))
+	fared := map[State]int{}
+
+	for _, group := range c.groupsOf(w) {
+		onNode := map[string]State{}
+
+		for i, p := range group {
+			if state, known := onNode[p.Node]; known {
+				fared[state]++
+				continue
 			}
-			if err := follow(t); err != nil {
+
+			t, err := c.fromPod(w, p, follow)
+			if err != nil {
 				return nil, err
 			}
-			byNode, state = byNode || t.byNode, worst(t.hops).State
-			if tried[of()] = state; hops == nil || state > worst(hops).State {
+
+			state := worst(t.hops).State
+			if hops == nil || state > worst(hops).State {
 				hops = t.hops
 			}
+			if i == 0 && !t.byNode {
+				fared[state] += len(group)
+				break
+			}
+
+			onNode[p.Node] = state
+			fared[state]++
 		}
-		fared[state]++
 	}
+
 	if h := worst(hops); len(fared) > 1 {
 		all := 0
 		for _, n := range fared {

@@ -26,45 +26,87 @@ type Access struct {
 // UnknownPorts stands for the ports if the NetworkPolicies that decide on them were not collected.
 const UnknownPorts = "unknown"
 
-// access goes through the ports that the server declares and that the policies name. A nil pod stands for addresses outside.
-func (c *cluster) access(from, to *pod) Access {
-	var client, server netpol.End
-	out, in := &netpol.Side{}, &netpol.Side{}
-	var ports []netpol.Port
+// link is a client and a server with their policies. A nil pod stands for addresses outside.
+type link struct {
+	from, to       *pod
+	client, server netpol.End
+	out, in        *netpol.Side
+}
+
+func (c *cluster) link(from, to *pod) link {
+	l := link{from: from, to: to, out: &netpol.Side{}, in: &netpol.Side{}}
 	if from != nil {
-		client, out = c.end(from), c.side(from, netpol.Egress)
+		l.client, l.out = c.end(from), c.side(from, netpol.Egress)
 	}
 	if to != nil {
-		server, in = c.end(to), c.side(to, netpol.Ingress)
+		l.server, l.in = c.end(to), c.side(to, netpol.Ingress)
 	}
-	if len(out.Policies)+len(in.Policies) == 0 && c.policyGap(from, netpol.Decision{}) == "" && c.policyGap(to, netpol.Decision{}) == "" {
-		return Access{Ports: "all"}
+	return l
+}
+
+func (c *cluster) isUnrestricted(l link) bool {
+	return len(l.out.Policies)+len(l.in.Policies) == 0 && c.policyGap(l.from, netpol.Decision{}) == "" && c.policyGap(l.to, netpol.Decision{}) == ""
+}
+
+// appendPorts adds those that the server declares and that the policies name.
+func (l link) appendPorts(ports []netpol.Port) []netpol.Port {
+	var declared []netpol.Port
+	if l.to != nil {
+		declared = l.to.declared()
 	}
-	if to != nil {
-		ports = to.declared()
-	}
-	for _, p := range slices.Concat(out.Ports(), in.Ports()) {
-		if to != nil && p.Name == "" {
-			p, _ = to.named(p)
+
+	for _, p := range slices.Concat(declared, l.out.Ports(), l.in.Ports()) {
+		if l.to != nil && p.Name == "" {
+			p, _ = l.to.named(p)
 		}
 		if (p.Name == "" || p.Number != 0) && !slices.Contains(ports, p) {
 			ports = append(ports, p)
 		}
 	}
-	slices.SortStableFunc(ports, func(a, b netpol.Port) int { return cmp.Compare(a.Number, b.Number) })
-	decide := func(port netpol.Port) (d netpol.Decision) {
-		leaves, enters := out.Decide(server, port), in.Decide(client, port)
-		if c.policyGap(from, leaves) != "" {
-			leaves.Allowed = netpol.Maybe
-		}
-		if c.policyGap(to, enters) != "" {
-			enters.Allowed = netpol.Maybe
-		}
+	return ports
+}
 
-		if leaves.Allowed < enters.Allowed || leaves.Allowed == enters.Allowed && enters.By == nil {
-			return leaves
+func (c *cluster) decide(l link, port netpol.Port) netpol.Decision {
+	leaves, enters := l.out.Decide(l.server, port), l.in.Decide(l.client, port)
+	if c.policyGap(l.from, leaves) != "" {
+		leaves.Allowed = netpol.Maybe
+	}
+	if c.policyGap(l.to, enters) != "" {
+		enters.Allowed = netpol.Maybe
+	}
+
+	if leaves.Allowed < enters.Allowed || leaves.Allowed == enters.Allowed && enters.By == nil {
+		return leaves
+	}
+	return enters
+}
+
+// access has the ports that are open between any two pods of the workloads. A nil workload stands for addresses outside.
+func (c *cluster) access(from, to *workload) Access {
+	var links []link
+	var ports []netpol.Port
+
+	for _, client := range c.distinctPods(from) {
+		for _, server := range c.distinctPods(to) {
+			l := c.link(client, server)
+			if c.isUnrestricted(l) {
+				return Access{Ports: "all"}
+			}
+
+			links = append(links, l)
+			ports = l.appendPorts(ports)
 		}
-		return enters
+	}
+	slices.SortStableFunc(ports, func(a, b netpol.Port) int { return cmp.Compare(a.Number, b.Number) })
+
+	decide := func(port netpol.Port) netpol.Decision {
+		best := c.decide(links[0], port)
+		for _, l := range links[1:] {
+			if d := c.decide(l, port); d.Allowed > best.Allowed {
+				best = d
+			}
+		}
+		return best
 	}
 	best, by := decide(netpol.Port{}), [netpol.Yes + 1][]netpol.Port{}
 	all := best.Allowed
@@ -77,7 +119,7 @@ func (c *cluster) access(from, to *pod) Access {
 	a := Access{State: [...]State{Blocks, Unknown, Passes}[best.Allowed], Ports: "none"}
 	switch {
 	case best.Allowed == netpol.No:
-	case a.State == Unknown && (c.lacksPolicies(from) || c.lacksPolicies(to)):
+	case a.State == Unknown && (c.lacksPolicies(links[0].from) || c.lacksPolicies(links[0].to)):
 		a.Ports = UnknownPorts
 	case all == best.Allowed && len(by[netpol.No]) > 0:
 		a.Ports = "all but " + listed(by[netpol.No])
@@ -129,10 +171,10 @@ func Reach(name, namespace string) scan.Question {
 				from, to = w, own
 			}
 			if w == nil {
-				p.Access = c.access(when(!incoming, own.pods[0]), when(incoming, own.pods[0]))
+				p.Access = c.access(from, to)
 				return p
 			}
-			p.Object, p.Who, p.Access = w.ObjectName, Full(w.ObjectName), c.access(from.pods[0], to.pods[0])
+			p.Object, p.Who, p.Access = w.ObjectName, Full(w.ObjectName), c.access(from, to)
 			p.From, p.To = from.spelled(), to.Namespace+"/"+strings.ToLower(to.Kind)+"/"+to.Name
 			if first, _, _ := strings.Cut(p.Ports, ","); strings.Trim(first, "0123456789") == "" {
 				p.To += ":" + first
@@ -205,9 +247,9 @@ func Matrix(namespace string) scan.Question {
 			a.Columns = append(a.Columns, feed.TableColumn{Name: w.Name})
 		}
 		a.Columns = append(a.Columns, feed.TableColumn{Name: "(outside)"})
-		row := func(from *pod) (to []Access) {
+		row := func(from *workload) (to []Access) {
 			for _, w := range servers {
-				to = append(to, c.access(from, w.pods[0]))
+				to = append(to, c.access(from, w))
 			}
 			return append(to, c.access(from, nil))
 		}
@@ -216,7 +258,7 @@ func Matrix(namespace string) scan.Question {
 			a.Rows = append(a.Rows, &client)
 		}
 		for _, w := range all {
-			add(Client{scan.Line{Object: w.ObjectName}, w.Name, w.spelled(), row(w.pods[0])})
+			add(Client{scan.Line{Object: w.ObjectName}, w.Name, w.spelled(), row(w)})
 		}
 		// Of all other namespaces, it shows the most that any of their workloads may.
 		var most []Access
@@ -226,7 +268,7 @@ func Matrix(namespace string) scan.Question {
 					most = append(most, Access{State: Blocks, Ports: "none"})
 				}
 				if most[i].Ports != "all" || most[i].State != Passes {
-					if is := c.access(w.pods[0], servers[i].pods[0]); is.State < most[i].State || is.State == Passes && is.Ports == "all" {
+					if is := c.access(w, servers[i]); is.State < most[i].State || is.State == Passes && is.Ports == "all" {
 						most[i] = is
 					}
 				}

@@ -16,7 +16,6 @@ import (
 	"fathom/analysis/netpol"
 	"fathom/internal/figure"
 	"fathom/internal/mask"
-	"fathom/internal/nodetype"
 	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
 )
@@ -190,6 +189,7 @@ func (t *tracer) toEndpoints(s *service, port corev1.ServicePort, proxied bool) 
 		if near, where := t.hinted(chosen); near != nil {
 			chosen, t.byNode, h.Why = near, true, fmt.Sprintf("%s Topology hints route traffic to %s in %s.", h.Why, figure.Plural(len(near), "endpoint"), where)
 		} else if chosen[0].hints != nil { // they go by the zone of the client's node
+			t.byNode = true
 			h.doubt(t.nodeGap(t.from))
 		}
 	}
@@ -323,8 +323,7 @@ func (t *tracer) kubeProxy(s *service) {
 	if p != nil {
 		h.Object = p.name()
 	}
-	t.byNode = t.byNode || len(t.proxies) > 0
-	builtIn := netpol.InAutoMode(node) || node != nil && (nodetype.IsFargate(node.Labels) || nodetype.IsWindows(node.Labels))
+	builtIn := hasOwnProxy(node)
 	switch other, leftTo := s.Labels.Lookup("service.kubernetes.io/service-proxy-name"); {
 	case leftTo:
 		h.Object, h.Why = s.name(), "This Service is handled by "+other+", not kube-proxy (label service.kubernetes.io/service-proxy-name)."

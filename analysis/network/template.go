@@ -38,7 +38,7 @@ func (c *cluster) findClient(ctx context.Context, typed, current string) (*workl
 
 		if found := c.Reader.Get(ctx, gvr, namespace, name.Name); found.Found() {
 			if p := c.podFromTemplate(found.Object); p != nil {
-				return &workload{p.BelongsTo(), []*pod{p}}, nil
+				return &workload{ObjectName: p.BelongsTo(), pods: []*pod{p}}, nil
 			}
 		}
 	}

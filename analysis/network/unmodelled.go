@@ -63,7 +63,6 @@ func (t *tracer) doubtDNSCache(h *Hop) {
 		return
 	}
 
-	t.byNode = true
 	local := only(t.dnsCaches, func(p *pod) bool { return p.Node == t.from.Node })
 	decision := t.toDNSOnNode()
 
@@ -85,8 +84,6 @@ var proxyReplacements = []string{"cilium", "anetd", "ovnkube-node", "sdn", "kube
 
 // replacedProxy completes the hop of kube-proxy in a cluster that has one of proxyReplacements instead.
 func (t *tracer) replacedProxy(h *Hop) {
-	t.byNode = true
-
 	switch agent := t.proxyAgents[t.from.Node]; {
 	case t.from.Node == "":
 		h.Why = "kube-proxy has no pods; the CNI plugin may be handling Services instead."

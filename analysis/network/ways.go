@@ -29,12 +29,12 @@ func Ways(from, target, namespace string) scan.Question {
 		counts := map[State]int{}
 		add := func(w *workload, typed string, of kinds.ObjectName) {
 			to, err := ParseTarget(typed)
-			t := c.tracer(w.pods[0])
+			var hops []*Hop
 			if err == nil {
-				err = t.connect(to, namespace)
+				hops, err = c.fromWorkload(w, func(t *tracer) error { return t.connect(to, namespace) })
 			}
 			if a.Err = cmp.Or(a.Err, err); err == nil {
-				way := &Way{scan.Line{Place: len(a.Rows), Object: of}, w.spelled(), typed, worst(t.hops)}
+				way := &Way{scan.Line{Place: len(a.Rows), Object: of}, w.spelled(), typed, worst(hops)}
 				a.Rows = append(a.Rows, way)
 				counts[way.Worst.State]++
 			}
