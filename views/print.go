@@ -34,6 +34,8 @@ type Printed struct {
 	Lead   string   // the answer to a question, on a line above the table
 
 	Numeric bool // CSV has the fields of JSON, so that each column is in one unit
+
+	Incomplete error // why the rows are only a part of the answer; [Print] writes them, and then fails with it
 }
 
 // Printer is a pane that can be printed.
@@ -94,7 +96,7 @@ func Print(ctx context.Context, p pane.Pane, f Format, w io.Writer, columns ...s
 			return fmt.Errorf("printing %s: %w", p.Ref().View, err)
 		}
 		if ready {
-			return cmp.Or(out.Write(f, w), failureOf(p))
+			return cmp.Or(out.Write(f, w), failureOf(p), out.Incomplete)
 		}
 		select {
 		case <-ctx.Done():

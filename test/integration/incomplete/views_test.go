@@ -25,6 +25,7 @@ type viewCase struct {
 	Unknown  []string // the values that say so, besides "unknown" and an empty one
 
 	Needs   []string            // resources without which there is no answer, also if they are only forbidden
+	Asks    []string            // resources that the question is about: without one, the other rows remain, but the command fails
 	Warns   []string            // resources that only explain or decorate rows: their failure is reported, but fails nothing
 	Only    []string            // if set, no other resource is failed, because its read does not reach the printed output
 	Weaker  map[string][]string // by resource: other rows that are true without it, such as a symptom for its cause
@@ -119,7 +120,8 @@ func (c viewCase) checkMessage(t *testing.T, resource string, fault testorigin.F
 	forbidden := fault == testorigin.Forbidden
 	ignored := c.Ignores[resource] != "" || forbidden && slices.Contains(c.BeyondTenant, resource)
 
-	if want := !ignored && !slices.Contains(c.Warns, resource) && (!forbidden || slices.Contains(c.Needs, resource)); got.fails != want {
+	isEssential := slices.Contains(c.Needs, resource) || slices.Contains(c.Asks, resource)
+	if want := !ignored && !slices.Contains(c.Warns, resource) && (!forbidden || isEssential); got.fails != want {
 		t.Errorf("%s: fails is %v, want %v: %s", fault, got.fails, want, got.stderr)
 	}
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 
 	"fathom/analysis/rbac"
@@ -91,6 +92,8 @@ func (p answered) Print(wide bool) (views.Printed, bool, error) {
 		out = views.Printed{Titles: []string{"ANSWER"}, Rows: [][]string{{a.Says}}, Keys: []string{"allowed", "answer"}, Values: [][]any{{a.Allowed, a.Says}}}
 	case a.Missing() != "" && len(out.Rows) == 0:
 		return out, false, errors.New(a.Missing())
+	case a.Missing() != "":
+		out.Incomplete = fmt.Errorf("printing %s: output is incomplete: %s", p.Ref().View, a.Missing())
 	}
 	return out, ready, err
 }

@@ -2,7 +2,6 @@ package rbac
 
 import (
 	"fmt"
-	"io"
 	"maps"
 	"net/http"
 	"slices"
@@ -174,9 +173,10 @@ func TestWhoCanNamesTheMissingRight(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		err = views.Print(t.Context(), p, views.TableFormat, io.Discard)
-		if (err != nil) != (want == "Unknown") || err != nil && !strings.Contains(err.Error(), right) {
-			t.Errorf("printing %s: %v", question, err)
+		var printed strings.Builder
+		err = views.Print(t.Context(), p, views.TableFormat, &printed)
+		if err == nil || !strings.Contains(err.Error(), right) || strings.Contains(printed.String(), "ada") != (want == "ada") {
+			t.Errorf("printing %s: %q, %v", question, printed.String(), err)
 		}
 		if s := testviews.Frame(p, 78, 20); !strings.Contains(s, want) || !strings.Contains(s, right) || strings.Contains(s, "No role") || !p.State().Partial {
 			t.Errorf("%s: %+v\n%s", question, p.State(), s)
