@@ -23,7 +23,8 @@ type podTraits struct {
 // nodeTraits are what a path reads of a client's node and of the pods that serve it.
 type nodeTraits struct {
 	proxy, proxyAgent, dnsCache agentState
-	hasOwnProxy, isEnforced     bool
+	hasOwnProxy, hasOwnDNS      bool
+	isEnforced                  bool
 }
 
 type agentState uint8
@@ -50,7 +51,10 @@ func stateOfAgent(p *pod) agentState {
 
 // hasOwnProxy reports whether a node, which may be nil, implements Services without a pod.
 func hasOwnProxy(node *kinds.NodeRow) bool {
-	return netpol.InAutoMode(node) || node != nil && (nodetype.IsFargate(node.Labels) || nodetype.IsWindows(node.Labels))
+	if node == nil {
+		return false
+	}
+	return netpol.InAutoMode(node) || nodetype.IsFargate(node.Labels) || nodetype.IsWindows(node.Labels)
 }
 
 func (c *cluster) traitsOfNode(name string) nodeTraits {
@@ -69,6 +73,7 @@ func (c *cluster) traitsOfNode(name string) nodeTraits {
 			proxyAgent:  stateOfAgent(c.proxyAgents[name]),
 			dnsCache:    c.dnsCacheStates[name],
 			hasOwnProxy: hasOwnProxy(c.nodes[name]),
+			hasOwnDNS:   netpol.InAutoMode(c.nodes[name]),
 			isEnforced:  c.unenforced(name) == "",
 		}
 		c.nodeTraits[name] = traits
@@ -96,7 +101,8 @@ func (c *cluster) groupsOf(w *workload) [][]*pod {
 	places := map[podTraits]int{}
 	for i, p := range append(w.pods[:1:1], scan.ByName(slices.Clone(w.pods[1:]))...) {
 		isLost := c.nodes[p.Node] != nil && c.nodes[p.Node].Lost
-		if i > 0 && (p.IP == "" || isLost) {
+		canConnect := p.IP != "" && !isLost
+		if i > 0 && !canConnect {
 			continue
 		}
 

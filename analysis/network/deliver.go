@@ -94,7 +94,8 @@ func (t *tracer) judgePolicies(servers []server) {
 			its, other := t.side(own, d), s.End
 			if d == netpol.Ingress {
 				its, other = t.sideOn(s.pod, d, t.client.Node), t.client
-				t.byNode = t.byNode || t.client.NodeLabels != nil && len(its.Policies) > 0 // a pod's own node is always let in
+				mayBeOwnNode := t.client.NodeLabels != nil && len(its.Policies) > 0 // which is always let in
+				t.byNode = t.byNode || mayBeOwnNode
 			}
 			is := its.Decide(other, s.port)
 			gap = cmp.Or(gap, t.policyGap(own, is))

@@ -125,7 +125,9 @@ func Path(from string, to Target, namespace string, certificates *Certificates) 
 func (c *cluster) fromPod(w *workload, p *pod, follow func(*tracer) error) (*tracer, error) {
 	t := c.tracer(p)
 	h := t.hop(atClient, either(p.isTemplate(), w.ObjectName, p.name()), describe(w, p))
-	if h.State = when(p.IP == "" && !p.isTemplate(), Unknown); c.nodes[p.Node] != nil && c.nodes[p.Node].Lost {
+	h.State = when(p.IP == "" && !p.isTemplate(), Unknown)
+
+	if c.nodes[p.Node] != nil && c.nodes[p.Node].Lost {
 		h.Why += " That node has stopped posting status."
 		h.fails(Suspect, timeout, "Recover the node, or reschedule the pod.")
 	} else if !p.ready() { // the pods of a lost node are marked as not ready

@@ -75,7 +75,8 @@ func (c *cluster) decide(l link, port netpol.Port) netpol.Decision {
 		enters.Allowed = netpol.Maybe
 	}
 
-	if leaves.Allowed < enters.Allowed || leaves.Allowed == enters.Allowed && enters.By == nil {
+	onlyLeavesHasPolicy := leaves.Allowed == enters.Allowed && enters.By == nil
+	if leaves.Allowed < enters.Allowed || onlyLeavesHasPolicy {
 		return leaves
 	}
 	return enters

@@ -90,7 +90,10 @@ func (ch *Chooser) WhyNotRunning(ctx context.Context) string {
 	if ch == nil || ch.etcd == nil || ch.standsIn() {
 		return ""
 	}
-	if from := ch.Choice().From; from == ch.etcd || from != nil && !from.Saved.IsZero() {
+
+	from := ch.Choice().From
+	isSaved := from != nil && !from.Saved.IsZero()
+	if from == ch.etcd || isSaved {
 		return ""
 	}
 	if ch.impersonates() {
