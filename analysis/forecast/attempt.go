@@ -163,6 +163,7 @@ func (p *Proposer) whyUndecided(one *proposal, err error) string {
 	case err == nil:
 		return ""
 	case projection.IsUnauthorized(err):
+		one.isDryRunForbidden = true
 		return "a dry run is forbidden"
 	case p.mayNeedOthers(one, err):
 		return "a dry run cannot see the other changes"

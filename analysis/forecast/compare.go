@@ -96,12 +96,18 @@ func newComparer(
 		if change.Before == nil && name.Group == "apps" {
 			c.createsWorkload = true
 		}
-		if change.After != nil && isOperated(change.After) {
-			c.operated = append(c.operated, change.After)
-		}
+		c.addOperated(change.After)
 	}
 
 	return c
+}
+
+func (c *comparer) addOperated(objects ...*unstructured.Unstructured) {
+	for _, o := range objects {
+		if o != nil && isOperated(o) {
+			c.operated = append(c.operated, o)
+		}
+	}
 }
 
 func (c *comparer) newFindings() (all []Finding) {
@@ -134,7 +140,11 @@ func (c *comparer) isNew(check diagnosis.Check) bool {
 		isToldBetter := rollout.Lacks && slices.ContainsFunc(c.after.failed, func(other diagnosis.Check) bool {
 			return other.Object == check.Object && other.Cause == diagnosis.MissingReference
 		})
-		return rollout.IsStuck && !isToldBetter && (!existed || losesPods)
+		// The real scheduler words a reason otherwise than the simulated one, so the same wait may get another cause.
+		stillWaits := rollout.WasUnschedulable && !rollout.Lacks && !rollout.IsRefused
+		isOlder := existed || stillWaits
+
+		return rollout.IsStuck && !isToldBetter && (!isOlder || losesPods)
 	case check.Cause == diagnosis.PodsRefused && rollout.Creates: // its pods have met admission itself
 		return false
 	case existed: // a latent fault is not the change's, but setting it off is

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/analysis/diagnosis"
@@ -34,6 +35,8 @@ type Options struct {
 	ReadsSecrets bool
 	// Hooks are not applied, but may create what the changes need.
 	Hooks []manifests.Manifest
+	// Unread is [Plan.Unread]. These too may be, or create, what the changes need.
+	Unread []*unstructured.Unstructured
 	// OnlyDisplaced is for a drain, which only matters for what becomes of the pods.
 	OnlyDisplaced bool
 	// Early gets a first result without scheduling and dry runs, unless that is the whole. It may be nil.
@@ -181,8 +184,10 @@ func (f *forecaster) forecast(ctx context.Context, depth projection.Options) *Re
 
 	outcome := projection.Project(ctx, f.before, after, f.changes, depth)
 	c := newComparer(f.changes, outcome, f.check(ctx, after), f.checksBefore(), supplier)
+	c.addOperated(f.Unread...)
 
 	result := &Result{Changed: len(f.changes), Findings: c.newFindings(), Resolved: c.resolvedFindings()}
+	excuseScalingToZero(ctx, after, f.changes, result.Findings)
 	result.Findings = append(result.Findings, f.findUsers(ctx, after, outcome.Rollouts, result)...)
 
 	result.outlooks = map[impact.Object]outlook{}
@@ -194,6 +199,12 @@ func (f *forecaster) forecast(ctx context.Context, depth projection.Options) *Re
 	slices.Reverse(ofProjection) // scheduling before admission
 
 	result.Unchecked, result.Limits = append(ofProjection, f.scope().unchecked...), append(sets.List(sets.New(f.beyondRules()...)), sets.List(outcome.Limits)...)
+	if outcome.IsDryRunForbidden {
+		result.Unknown = append(result.Unknown, dryRuns)
+	}
+	for _, gap := range f.scope().gaps {
+		result.Unknown = append(result.Unknown, gap.Resource)
+	}
 	result.Sort()
 
 	return result

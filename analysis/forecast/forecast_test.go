@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -17,17 +18,19 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/analysis/diagnosis"
 	"fathom/internal/applier"
+	"fathom/internal/finding"
 	"fathom/internal/manifests"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
 
 // TestCases plays the files in testdata on shop.yaml. A case has the sections "present" (merged into the cluster), "deny"
-// (kinds), "pending" (a pod), "record" (of the Helm release shop), "flags", "base", "apply" or "delete", and ends
-// with "want: NAME". FATHOM_UPDATE=1 writes that; then read the difference.
+// (kinds), "pending" (POD or POD: WHY), "record" (of the Helm release shop), "flags", "base", "apply" or "delete", and ends
+// with "want: NAME". FATHOM_UPDATE=1 writes that; then read the difference. A case with the section "harmless" must pass a pipeline.
 func TestCases(t *testing.T) {
 	files, _ := filepath.Glob("testdata/*.txtar")
 	if len(files) == 0 {
@@ -64,15 +67,20 @@ func play(t *testing.T, sections map[string]string) string {
 	plan, err := proposerFor(t, hub, sections).Propose(t.Context(), read(t, sections["apply"]+sections["delete"]))
 	must(t, err)
 
-	result, err := Run(t.Context(), hub, plan.Applied, Options{ReadsSecrets: true})
+	options := Options{ReadsSecrets: true, Unread: plan.Unread}
+	result, err := Run(t.Context(), hub, plan.Applied, options)
 	must(t, err)
 
 	intended := result
 	if plan.IsRejected {
-		intended, err = Run(t.Context(), hub, plan.Intended, Options{ReadsSecrets: true})
+		intended, err = Run(t.Context(), hub, plan.Intended, options)
 		must(t, err)
 	}
 	plan.AddTo(result, intended)
+
+	if _, isHarmless := sections["harmless"]; isHarmless {
+		mustPass(t, plan, result)
+	}
 
 	var out strings.Builder
 	fmt.Fprintln(&out, result.Changed, "changed")
@@ -96,8 +104,25 @@ func play(t *testing.T, sections map[string]string) string {
 	if sections["deny"] != "" {
 		fmt.Fprintln(&out, "not checked: "+strings.Join(append(result.Unchecked, result.Limits...), "\nnot checked: "))
 	}
+	if len(result.Unknown) > 0 {
+		fmt.Fprintln(&out, "unknown:", strings.Join(sets.List(sets.New(result.Unknown...)), ", "))
+	}
+	for _, name := range result.Unjudged {
+		fmt.Fprintln(&out, "unjudged:", diagnosis.Describe(name))
+	}
 
 	return out.String() + "\n"
+}
+
+// mustPass checks what the command gives its gate, which by default fails on a warning or an incomplete answer.
+func mustPass(t *testing.T, plan *Plan, result *Result) {
+	whole := Result{Findings: slices.Concat(result.Findings, NewAuditFailures(plan.Applied))}
+	found, _ := whole.Severities(false)
+
+	isBad := slices.ContainsFunc(found, func(s finding.Severity) bool { return s >= finding.Warning })
+	if isBad || result.IsIncomplete() {
+		t.Errorf("a harmless change fails: severities %v, incomplete: %t", found, result.IsIncomplete())
+	}
 }
 
 func proposerFor(t *testing.T, hub *watchers.Hub, sections map[string]string) *Proposer {
@@ -188,7 +213,7 @@ func TestDryRunErrors(t *testing.T) {
 		var result Result
 		plan.AddTo(&result, &Result{})
 
-		if got := fmt.Sprintf("%d rejected, incomplete: %t", len(result.Findings), result.IsIncomplete); got != want {
+		if got := fmt.Sprintf("%d rejected, incomplete: %t", len(result.Findings), result.IsIncomplete()); got != want {
 			t.Errorf("%v: %s, want %s", err, got, want)
 		}
 	}

@@ -6,9 +6,11 @@ import (
 	"slices"
 	"strconv"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/internal/applier"
+	"fathom/internal/coverage"
 	"fathom/internal/finding"
 	"fathom/internal/impact"
 	"fathom/watchers/kinds"
@@ -25,13 +27,17 @@ type Plan struct {
 	Intended, Applied []Change
 	// IsRejected means that an object is rejected for certain, so that the two may differ.
 	IsRejected bool
+	// Unread are the manifests that are applied too, but are in neither list, because it is unknown what they change.
+	Unread []*unstructured.Unstructured
 
 	dropped           []Change
 	changed           int
 	findings          []Finding
 	doubts            map[kinds.ObjectName]string // for what follows from an object's change
 	unchecked, limits []string
-	isIncomplete      bool
+	unknown           []string           // see [Result.Unknown]
+	unjudged          []kinds.ObjectName // see [Result.Unjudged]
+	hasFailed         bool
 }
 
 // complete sums up the proposals.
@@ -44,9 +50,12 @@ func (p *Proposer) complete(ctx context.Context, plan *Plan) {
 		if one.isChanged {
 			plan.Intended = append(plan.Intended, one.Change)
 		}
-		if one.isChanged || len(one.rejections) > 0 {
+		if one.isUnread {
+			plan.Unread = append(plan.Unread, one.object.Manifest)
+		} else if one.isChanged || len(one.rejections) > 0 {
 			plan.changed++
 		}
+		plan.noteUnseen(one)
 		plan.findings, plan.doubts[one.name] = append(plan.findings, one.findings()...), one.dependsOnTool
 	}
 
@@ -61,7 +70,23 @@ func (p *Proposer) complete(ctx context.Context, plan *Plan) {
 	}
 
 	plan.findings = append(plan.findings, p.findResets(ctx, plan)...)
-	plan.unchecked, plan.isIncomplete = append(plan.unchecked, p.describeUnchecked()...), p.hasFailed.Load()
+	plan.unchecked = append(plan.unchecked, p.describeUnchecked()...)
+	plan.hasFailed = plan.hasFailed || p.hasFailed.Load()
+}
+
+// noteUnseen lets the role view pass a pipeline. Any other object that cannot be read leaves the forecast incomplete.
+func (plan *Plan) noteUnseen(one *proposal) {
+	if one.isDryRunForbidden {
+		plan.unknown = append(plan.unknown, dryRuns)
+	}
+
+	switch {
+	case !one.isUnread && !one.isPresumed:
+	case coverage.IsWithheldFromView(one.Of.GVR.GroupResource()):
+		plan.unknown = append(plan.unknown, one.Of.GVR.Resource)
+	default:
+		plan.unjudged = append(plan.unjudged, one.name)
+	}
 }
 
 var helmRelease = kinds.ObjectName{Group: "helm.sh", Kind: "Release"}
@@ -151,7 +176,8 @@ func (plan *Plan) AddTo(r, intended *Result) {
 
 	r.Findings, r.Changed = append(r.Findings, plan.findings...), plan.changed
 	r.Unchecked, r.Limits = slices.Concat(plan.unchecked, r.Unchecked), append(r.Limits, plan.limits...)
-	r.IsIncomplete = r.IsIncomplete || plan.isIncomplete
+	r.Unknown, r.Unjudged = append(r.Unknown, plan.unknown...), plan.unjudged
+	r.HasFailed = r.HasFailed || plan.hasFailed
 	r.Sort()
 }
 
@@ -188,7 +214,8 @@ func (r *Result) addIntended(intended *Result) {
 		}
 	}
 	r.Limits = sets.List(sets.New(slices.Concat(r.Limits, intended.Limits)...))
-	r.IsIncomplete = r.IsIncomplete || intended.IsIncomplete
+	r.Unknown = append(r.Unknown, intended.Unknown...)
+	r.HasFailed = r.HasFailed || intended.HasFailed
 }
 
 // Notes says which objects are re-created.

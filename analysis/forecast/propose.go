@@ -47,7 +47,7 @@ type Proposer struct {
 	NoDryRuns string
 	// IsServerNewer reports whether the API server may know fields that fathom does not. It may be nil.
 	IsServerNewer func() bool
-	// ReadsSecrets allows to read the Secrets that change, and the record of a Helm release that the user has not named.
+	// ReadsSecrets allows to read the Secrets that change, and the record of a Helm release even if the input is not its chart.
 	ReadsSecrets bool
 
 	all         []*proposal
@@ -70,11 +70,13 @@ type proposal struct {
 	object applier.Object
 	name   kinds.ObjectName
 
-	isUnknownKind bool
-	isUnread      bool
-	isRepeated    bool
-	isChanged     bool
-	rejections    []rejection
+	isUnknownKind     bool
+	isUnread          bool // and so left out
+	isPresumed        bool // unread, but taken to be new or, for a deletion, to be like its manifest
+	isDryRunForbidden bool
+	isRepeated        bool
+	isChanged         bool
+	rejections        []rejection
 	// dependsOnTool says which other tool would store something else.
 	dependsOnTool string
 
@@ -210,6 +212,7 @@ func (p *Proposer) readToApply(ctx context.Context, one *proposal) error {
 		one.isUnread = true
 		one.rejections = []rejection{{why: "No forecast, because the object cannot be read (" + watchers.GapOf("", live.Err).Why + ")."}}
 	default:
+		one.isPresumed = true
 		p.note("whether %s exists (not collected)", manifest)
 	}
 
@@ -220,7 +223,7 @@ func (p *Proposer) readToDelete(ctx context.Context, one *proposal) error {
 	live, err := p.readLive(ctx, one)
 	if one.Before = live.Object; live.Unknown() && err == nil {
 		p.note("the present state of %s ("+watchers.GapOf("", live.Err).Why+")", one.object.Manifest)
-		one.Before = one.object.Manifest
+		one.Before, one.isPresumed = one.object.Manifest, true
 	}
 
 	one.isChanged = one.Before != nil

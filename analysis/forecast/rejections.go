@@ -47,7 +47,7 @@ func (p *Proposer) rejectionOf(one *proposal, tool applier.Tool, err error) reje
 	}
 
 	switch {
-	case r.flag != "" && !p.Hints.IsExplicit():
+	case r.flag != "" && !p.knowsFlags():
 		r.doubt = "it may be applied with " + r.flag
 	case r.flag != "":
 		r.why += " To override that, pass " + r.flag + "."
@@ -56,6 +56,13 @@ func (p *Proposer) rejectionOf(one *proposal, tool applier.Tool, err error) reje
 	}
 
 	return r
+}
+
+// knowsFlags reports whether a flag that fathom has not got is one that the tool does not get either. A rendered chart
+// of an installed release says as much as --release.
+func (p *Proposer) knowsFlags() bool {
+	isUpgrade := p.Hints.IsRendered && len(p.tools) == 1 && p.tools[0].IsHelm()
+	return p.Hints.IsExplicit() || isUpgrade
 }
 
 func subjectOf(tool applier.Tool) string {

@@ -44,7 +44,7 @@ func (p *Proposer) chooseTools(ctx context.Context) {
 
 	isInstalled := slices.ContainsFunc(objects, func(o applier.Object) bool { return p.tools[0].Release.Owns(o.Live) })
 	if isInstalled && !p.release.exists && p.release.err == nil {
-		p.release.err = errors.New("it has objects, but no record; check HELM_DRIVER")
+		p.release.err = coverage.AsNotCollected(errors.New("it has objects, but no record; check HELM_DRIVER"))
 	}
 
 	if p.release.exists && p.Hints.Name == "" {
@@ -52,13 +52,16 @@ func (p *Proposer) chooseTools(ctx context.Context) {
 	}
 }
 
+// isInputForHelm is false for a plain file, even if its objects belong to a release.
+func (p *Proposer) isInputForHelm() bool { return p.Hints.IsRendered || p.Hints.Release.Name != "" }
+
 func (p *Proposer) readRelease(ctx context.Context, name applier.Release) release {
 	storage, err := helm.Storage()
 	if err != nil {
-		return release{err: err}
+		return release{err: coverage.AsNotCollected(err)}
 	}
-	if !p.ReadsSecrets && p.Hints.Release.Name == "" {
-		return release{err: errors.New("read-only mode reads Helm's record only with --release")}
+	if !p.ReadsSecrets && !p.isInputForHelm() {
+		return release{err: coverage.AsNotCollected(errors.New("read-only mode reads Helm's record only for a rendered chart"))}
 	}
 
 	history, err := helm.History(ctx, p.Hub, storage, name.Namespace, name.Name)
@@ -83,10 +86,12 @@ func (p *Proposer) readRelease(ctx context.Context, name applier.Release) releas
 	}
 
 	from := manifests.Position{File: fmt.Sprintf("revision %d of release %s", helm.Revision(current), name.Name)}
-	objects, _ := helm.Objects(decoded.Manifest) // Helm has parsed them
-	for _, o := range objects {
-		mask.Learn(ctx, o.Manifest.Object)
-		found.manifests = append(found.manifests, manifests.Manifest{From: from, Object: o.Manifest})
+	for template, text := range eachRendering(decoded.Manifest) {
+		objects, _ := helm.Objects(text) // Helm has parsed them
+		for _, o := range objects {
+			mask.Learn(ctx, o.Manifest.Object)
+			found.manifests = append(found.manifests, manifests.Manifest{From: from, Object: o.Manifest, Template: template})
+		}
 	}
 
 	return found
@@ -138,6 +143,8 @@ func (p *Proposer) findDropped(ctx context.Context, e earlier, files []manifests
 		plan.unchecked = append(plan.unchecked, "deletions (--base has no objects)")
 	case p.Base != nil:
 		dropped = p.lacking(e.base, files)
+	case p.release.exists && p.isWholeChart(files):
+		dropped = p.lacking(e.recorded, files)
 	default:
 		p.noteUnknownDeletions(p.lacking(e.recorded, files), plan)
 	}
@@ -147,6 +154,7 @@ func (p *Proposer) findDropped(ctx context.Context, e earlier, files []manifests
 	}
 
 	for _, one := range dropped {
+		plan.noteUnseen(one)
 		if one.Before != nil && !tool.Keeps(one.Before) && !(tool.IsHelm() && one.object.IsChartCRD) {
 			all = append(all, one.Change)
 		}
@@ -168,7 +176,7 @@ func (p *Proposer) lacking(earlier []*proposal, files []manifests.Manifest) []*p
 	return slices.DeleteFunc(slices.Clone(earlier), func(one *proposal) bool { return present[one.name] })
 }
 
-// noteUnknownDeletions withholds the all-clear from a tool that deletes, since the input may or may not be all that it gets.
+// noteUnknownDeletions withholds the all-clear from a tool that deletes, if it is unknown what it had, or the input is not all that it gets.
 func (p *Proposer) noteUnknownDeletions(lacking []*proposal, plan *Plan) {
 	var names []string
 	for _, one := range lacking {
@@ -177,20 +185,32 @@ func (p *Proposer) noteUnknownDeletions(lacking []*proposal, plan *Plan) {
 		}
 	}
 
-	var what string
+	var what, unknown string
 	switch tool := p.tools[0]; {
 	case p.release.err != nil:
 		what = "what Helm deletes (cannot read release " + tool.Release.Name + ": " + watchers.GapOf("", p.release.err).Why + "); see --base"
+		if p.isInputForHelm() {
+			unknown = "what Helm deletes"
+			plan.hasFailed = !coverage.IsWithheld(p.release.err)
+		}
 	case len(names) > 0:
-		what = "the deletion of " + figure.Some(names, 4) + ", which release " + tool.Release.Name + " has and the input lacks; pass --release " + tool.Release.Name
+		what = fmt.Sprintf("the deletion of %s, which release %s has and the input lacks; if that is the whole chart, pass --release %[2]s",
+			figure.Some(names, 4), tool.Release.Name)
+		if p.isInputForHelm() {
+			unknown = "whether Helm deletes " + figure.Some(names, 2)
+		}
 	case p.release.exists:
 		return
 	case tool.Name == applier.Flux, tool.Name == applier.ArgoCD:
-		what = "what " + tool.Title + " prunes; pass the previous rendering as --base"
+		unknown = "what " + tool.Title + " prunes"
+		what = unknown + "; pass the previous rendering as --base"
 	default:
 		plan.limits = append(plan.limits, "pruning of objects that the files no longer have (see --release and --base)")
 		return
 	}
 
 	plan.unchecked = append(plan.unchecked, what)
+	if unknown != "" {
+		plan.unknown = append(plan.unknown, unknown)
+	}
 }

@@ -116,6 +116,9 @@ func (f Finding) Sentences() string {
 	return text + " Affects " + figure.Some(names, 4) + "."
 }
 
+// dryRuns is in [Result.Unknown] if one was forbidden.
+const dryRuns = "dry runs"
+
 // Result is a forecast. Its texts are untrusted.
 type Result struct {
 	Changed   int // objects
@@ -123,13 +126,38 @@ type Result struct {
 	Resolved  []Finding
 	Unchecked []string // what could not be checked this time
 	Limits    []string // what no forecast knows
-	// IsIncomplete means that a read has failed for another reason than permissions.
-	IsIncomplete bool
+	// Unknown names in a word or two what a forecast with more permissions or input would know, such as "secrets". It may repeat a name.
+	Unknown []string
+	// Unjudged are the objects of the change that could not be read, although the role view allows that.
+	Unjudged []kinds.ObjectName
+	// HasFailed means that a request has met a server error or a timeout.
+	HasFailed bool
 
 	createsPods, isEarly bool
 	outlooks             map[impact.Object]outlook
 	notes                impact.Notes
 	failed               []string // those of Unchecked that another attempt may check
+}
+
+// IsIncomplete reports whether the forecast lacks more than what a pipeline is usually forbidden.
+func (r *Result) IsIncomplete() bool { return r.HasFailed || len(r.Unjudged) > 0 }
+
+// Severities returns those that a gate judges: of the findings that are certain, and of all that is unknown.
+func (r *Result) Severities(withAudit bool) (found, unknown []finding.Severity) {
+	for _, f := range r.Findings {
+		switch {
+		case f.Category == Audit && !withAudit:
+		case f.IsUnknown():
+			unknown = append(unknown, f.Severity)
+		default:
+			found = append(found, f.Severity)
+		}
+	}
+
+	if len(r.Unknown) > 0 {
+		unknown = append(unknown, finding.Warning)
+	}
+	return found, unknown
 }
 
 // Sort puts the worst findings first.
@@ -152,7 +180,12 @@ func (r *Result) AddGaps(gaps []coverage.Gap) {
 		}
 		if resource, _, _ := strings.Cut(gap.Resource, "."); gap.Level > coverage.NotServed {
 			byReason[gap.Why] = append(byReason[gap.Why], resource)
-			r.IsIncomplete, hasFailed[gap.Why] = r.IsIncomplete || gap.Fails(), gap.Level == coverage.Failed
+			hasFailed[gap.Why] = gap.Level == coverage.Failed
+			r.HasFailed = r.HasFailed || gap.Fails()
+
+			if gap.Level == coverage.Forbidden {
+				r.Unknown = append(r.Unknown, resource)
+			}
 		}
 	}
 

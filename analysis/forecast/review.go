@@ -58,6 +58,7 @@ func Review(ctx context.Context, hub *watchers.Hub, made []Change) ([]Finding, [
 	c := newComparer(made, projection.Outcome{}, f.checksBefore(), f.check(ctx, earlier), func(name kinds.ObjectName) string { return known.of(ctx, name) })
 
 	result := &Result{Findings: slices.DeleteFunc(c.newFindings(), c.isSettledByPods)}
+	excuseScalingToZero(ctx, f.before, made, result.Findings)
 	result.Sort()
 
 	if ctx.Err() != nil { // a state that was read in part differs from the other

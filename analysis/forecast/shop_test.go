@@ -93,9 +93,10 @@ func newShop(t *testing.T, present string, denied []string, pending string) *wat
 		}
 	}
 
+	pending, why, _ := strings.Cut(strings.TrimSpace(pending), ": ")
 	for _, pod := range s.pods {
-		if pod.Name == strings.TrimSpace(pending) {
-			refused := corev1.PodCondition{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: "Unschedulable", Message: "no room"}
+		if pod.Name == pending {
+			refused := corev1.PodCondition{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: "Unschedulable", Message: cmp.Or(why, "no room")}
 			pod.Spec.NodeName, pod.Status = "", corev1.PodStatus{Phase: corev1.PodPending, Conditions: []corev1.PodCondition{refused}}
 		}
 	}

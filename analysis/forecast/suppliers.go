@@ -44,6 +44,7 @@ func called(o *unstructured.Unstructured) string { return o.GetKind() + " " + o.
 type suppliers struct {
 	before, after watchers.Reader
 	changed       []*unstructured.Unstructured // only those that can supply anything
+	unread        []*unstructured.Unstructured
 	hooks         []manifests.Manifest
 	names         memo.Map[nameList, sets.Set[string]]
 }
@@ -54,7 +55,7 @@ type nameList struct {
 }
 
 func (f *forecaster) newSuppliers(after watchers.Reader) *suppliers {
-	s := &suppliers{before: f.before, after: after, hooks: f.Hooks}
+	s := &suppliers{before: f.before, after: after, unread: f.Unread, hooks: f.Hooks}
 
 	for _, c := range f.changes {
 		o := c.After
@@ -85,7 +86,12 @@ func (s *suppliers) of(ctx context.Context, name kinds.ObjectName) string {
 	// A new Secret may be an empty one that a program fills.
 	isAwaited := !existed && (!exists || name.Kind == "Secret")
 
-	for _, o := range s.changed {
+	for _, o := range s.unread {
+		if o.GetKind() == name.Kind && o.GetNamespace() == name.Namespace && o.GetName() == name.Name {
+			return "its unread manifest"
+		}
+	}
+	for _, o := range slices.Concat(s.changed, s.unread) {
 		if isBeside(o, name) && (makesSecret(o, name) || isAwaited && mayCreate(o, name)) {
 			return describeSupplier(o)
 		}

@@ -12,10 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"fathom/analysis/forecast"
 	"fathom/cmd/fathom/app"
 	"fathom/internal/applier"
-	"fathom/internal/finding"
 	"fathom/internal/manifests"
 	"fathom/internal/run"
 	"fathom/theme"
@@ -24,11 +22,12 @@ import (
 )
 
 type forecastFlags struct {
-	out, failOn            string
-	files, base            []string
-	isRecursive            bool
-	deletes, failOnUnknown bool
-	timeout                time.Duration
+	out         string
+	files, base []string
+	isRecursive bool
+	deletes     bool
+	timeout     time.Duration
+	gate        gate
 
 	applier, release, fieldManager  string
 	forcesConflicts, takesOwnership bool
@@ -45,14 +44,16 @@ The manifests are applied as kubectl, Helm, Flux or Argo CD would apply them.
 Sends only reads and dry runs. Without findings, a change can still do harm: the
 output says what was not checked.
 
-Exits 3 if a finding matches --fail-on or --fail-on-unknown. Otherwise exits 1 if
-the forecast could not run, or if a server error or timeout left it incomplete.`,
+Exits 3 if the change causes a warning or worse. Audit findings count only with
+--fail-on. Otherwise exits 1 if an object cannot be read, or a request has failed.
+What the role view withholds, such as Secrets, RBAC and dry runs, is unknown: the
+last line names it, and it counts only with --fail-on-unknown.`,
 		Example: `  # Before kubectl apply
-  fathom forecast -f k8s/ -n shop
+  fathom forecast -f k8s/ -n shop && kubectl apply -f k8s/ -n shop
 
   # Fail a pull request, with a report for its comment
   helm template shop ./chart -n shop |
-    fathom forecast -n shop --release shop -f - -o markdown --fail-on warning
+    fathom forecast -n shop -f - -o markdown
 
   # With what Flux or Argo CD would prune
   kubectl kustomize main/ >main.yaml
@@ -76,14 +77,14 @@ the forecast could not run, or if a server error or timeout left it incomplete.`
 	fl.StringArrayVarP(&o.files, "filename", "f", nil, "manifests in a file, a directory, or - for standard input")
 	fl.BoolVarP(&o.isRecursive, "recursive", "R", false, recursiveUsage)
 	fl.BoolVar(&o.deletes, "delete", false, "forecast the deletion of the objects")
-	fl.StringVar(&o.release, "release", "", "the Helm release that the manifests are all of; what they lack is deleted")
+	fl.StringVar(&o.release, "release", "", "the Helm release, if it is not to be inferred; all that it has and the manifests lack is deleted")
 	fl.StringArrayVar(&o.base, "base", nil, "the previous manifests; what the new ones lack is deleted")
 	fl.Var(oneOf{&o.applier, applier.Names()}, "applier", "the tool, if it is not to be inferred: "+strings.Join(applier.Names(), ", "))
 	fl.StringVar(&o.fieldManager, "field-manager", "", "the tool's field manager, if it is not to be inferred")
 	fl.BoolVar(&o.forcesConflicts, "force-conflicts", false, "the tool overrides conflicts with other field managers")
 	fl.BoolVar(&o.takesOwnership, "take-ownership", false, "Helm adopts objects that are not part of the release")
-	fl.Var(oneOf{&o.failOn, severities}, "fail-on", "exit with code 3 on a finding of this severity or higher: info, warning, critical")
-	fl.BoolVar(&o.failOnUnknown, "fail-on-unknown", false, "exit with code 3 if a finding is unknown; with --fail-on, only from that severity")
+	o.gate.addFailOn(fl, "a finding")
+	o.gate.addFailOnUnknown(fl, "a finding or a kind")
 	fl.DurationVar(&o.timeout, "timeout", 10*time.Minute, "time limit for the forecast")
 	fl.StringVar(&f.workDir, "work-dir", "", workDirUsage)
 	f.addSource(fl, stored.API)
@@ -114,7 +115,7 @@ func (o forecastFlags) read(ctx context.Context, f *flags, stdin io.Reader) (req
 		return request, usageError{err}
 	}
 
-	request.deletes = o.deletes
+	request.deletes, request.gate = o.deletes, o.gate
 	request.hints = applier.Hints{Name: applier.Name(o.applier), Manager: o.fieldManager, Release: applier.Release{Name: o.release}}
 	if o.forcesConflicts {
 		request.hints.Flags = append(request.hints.Flags, applier.ForceConflicts)
@@ -169,21 +170,5 @@ func (o forecastFlags) run(ctx context.Context, f *flags, request forecastReques
 		return err
 	}
 
-	return cmp.Or(report.write(stdout, o.out), o.exitCodeOf(report.result))
-}
-
-func (o forecastFlags) exitCodeOf(result *forecast.Result) error {
-	least := finding.Severity(max(0, slices.Index(severities, o.failOn)))
-
-	for _, found := range result.Findings {
-		isAsked := found.IsUnknown() && o.failOnUnknown || !found.IsUnknown() && o.failOn != ""
-		if isAsked && found.Severity >= least {
-			return exitCode(exitBad)
-		}
-	}
-
-	if result.IsIncomplete {
-		return exitCode(exitFailed)
-	}
-	return nil
+	return cmp.Or(report.write(stdout, o.out), o.gate.exit(report.conclusion))
 }

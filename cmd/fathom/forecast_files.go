@@ -15,6 +15,7 @@ import (
 	"fathom/actions/loss"
 	"fathom/analysis/forecast"
 	"fathom/internal/applier"
+	"fathom/internal/coverage"
 	"fathom/internal/figure"
 	"fathom/internal/finding"
 	"fathom/internal/impact"
@@ -32,6 +33,7 @@ type forecastRequest struct {
 	namespace string           // for the manifests that name none
 	deletes   bool
 	hints     applier.Hints
+	gate      gate
 }
 
 // forecastFiles plans what the tool would do, and judges that.
@@ -57,6 +59,7 @@ func forecastFiles(ctx context.Context, env *views.Env, request forecastRequest)
 	}
 
 	options := env.ForecastOptions()
+	options.Unread = plan.Unread
 	options.Hooks = slices.DeleteFunc(slices.Clone(files), func(m manifests.Manifest) bool { return !m.IsHook() })
 
 	result, losses, err := judgeChanges(ctx, env, plan.Applied, options)
@@ -84,8 +87,9 @@ func forecastFiles(ctx context.Context, env *views.Env, request forecastRequest)
 	result.AddDowntime(whole.Workloads, plan.Applied)
 
 	report := newForecastReport(result, losses.notes(), plan.Objects, masker, env.Hub.Saved())
-	report.addImpact(whole)
+	report.addWorkloads(whole.Workloads)
 	report.addPlan(plan)
+	report.conclude(request.gate)
 
 	return report, nil
 }
@@ -102,6 +106,7 @@ func judgeChanges(ctx context.Context, env *views.Env, changes []forecast.Change
 
 	result.Findings = slices.Concat(result.Findings, losses.findings, forecast.NewAuditFailures(changes))
 	result.Unchecked = append(result.Unchecked, losses.unchecked...)
+	result.HasFailed = result.HasFailed || losses.hasFailed
 
 	return result, losses, nil
 }
@@ -120,6 +125,7 @@ type lossReport struct {
 	findings  []forecast.Finding
 	impact    impact.Impact // without the findings
 	unchecked []string
+	hasFailed bool // a request, with a server error or a timeout
 }
 
 func (r *lossReport) notes() (lines []string) {
@@ -178,11 +184,13 @@ func (r *lossReport) add(c forecast.Change, result loss.Result, err error) {
 		found.Why = strings.Join(result.Lost, " ")
 	case err != nil:
 		found.Why, found.Doubt = "Data loss cannot be ruled out.", watchers.Explain(err)
+		r.hasFailed = r.hasFailed || coverage.LevelOf(err) == coverage.Failed
 	}
 
 	if found.Why != "" {
 		found.Blame = forecast.BlameFor(c, found.Why)
 		r.findings = append(r.findings, found)
 	}
+	r.hasFailed = r.hasFailed || slices.ContainsFunc(result.Notes, func(n impact.Note) bool { return n.IsTransient })
 	r.impact.Notes = append(r.impact.Notes, result.Notes.About(impact.Object(c.Name()))...)
 }

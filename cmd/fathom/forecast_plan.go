@@ -44,6 +44,7 @@ func (r *forecastReport) addPlan(plan *forecast.Plan) {
 		isApplied[c.Name()] = true
 	}
 
+	r.unread = len(plan.Unread)
 	r.Changes = []reportedWrite{}
 	var applied, deleted []string
 

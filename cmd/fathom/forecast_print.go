@@ -30,11 +30,14 @@ type forecastReport struct {
 	Resolved  []reportedFinding  `json:"resolved"`
 	Notes     []string           `json:"notes"`
 	Unchecked []string           `json:"unchecked"`
+	Unknown   []string           `json:"unknown"`
 	Complete  bool               `json:"complete"`
 
-	planLines []string
-	result    *forecast.Result
-	masker    *mask.Exporter
+	conclusion conclusion
+	unread     int // objects
+	planLines  []string
+	result     *forecast.Result
+	masker     *mask.Exporter
 }
 
 type reportedFinding struct {
@@ -63,7 +66,7 @@ type reportedChange struct {
 
 func newForecastReport(result *forecast.Result, notes []string, objects int, masker *mask.Exporter, asOf time.Time) *forecastReport {
 	r := &forecastReport{
-		Format: 1, AsOf: asOf, Objects: objects, Changed: result.Changed, Complete: !result.IsIncomplete,
+		Format: 1, AsOf: asOf, Objects: objects, Changed: result.Changed, Complete: !result.IsIncomplete(),
 		Findings: []reportedFinding{}, Resolved: []reportedFinding{}, result: result, masker: masker,
 	}
 
@@ -78,6 +81,7 @@ func newForecastReport(result *forecast.Result, notes []string, objects int, mas
 		r.Resolved = append(r.Resolved, r.describe(found, "resolved"))
 	}
 	r.Notes, r.Unchecked = r.cleanAll(notes), r.cleanAll(slices.Concat(result.Unchecked, result.Limits))
+	r.Unknown = r.cleanAll(slices.Compact(slices.Sorted(slices.Values(result.Unknown))))
 
 	return r
 }
@@ -175,16 +179,16 @@ func (f reportedFinding) level() string {
 
 func (r *forecastReport) summary() string {
 	text := fmt.Sprintf("%d of %s would change", r.Changed, figure.Plural(r.Objects, "object"))
-	if len(r.Findings) > 0 {
-		text += ": " + figure.Plural(len(r.Findings), "finding") + "."
-	} else {
-		text += ". " + r.Verdict.Text
+	if r.unread > 0 {
+		text += fmt.Sprintf(", and %d may", r.unread)
 	}
+	if len(r.Findings) > 0 {
+		text += ": " + figure.Plural(len(r.Findings), "finding")
+	}
+
+	text += "."
 	if !r.AsOf.IsZero() {
 		text += " The cluster is as of " + r.AsOf.UTC().Format("2006-01-02 15:04 UTC") + "."
-	}
-	if !r.Complete {
-		text += " The forecast is incomplete, because reads have failed."
 	}
 
 	return text
@@ -244,6 +248,9 @@ func (r *forecastReport) asText() string {
 		}
 	})
 
+	fmt.Fprintln(&out)
+	paragraph("", r.Verdict.Text)
+
 	return out.String()
 }
 
@@ -267,6 +274,8 @@ func (r *forecastReport) asMarkdown() string {
 			fmt.Fprintln(&out, "- "+escape(item))
 		}
 	})
+
+	fmt.Fprintf(&out, "\n%s\n", escape(r.Verdict.Text))
 
 	return out.String()
 }

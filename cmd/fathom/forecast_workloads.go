@@ -10,11 +10,6 @@ import (
 	"fathom/watchers/kinds"
 )
 
-type reportedVerdict struct {
-	Level string `json:"level"`
-	Text  string `json:"text"`
-}
-
 type reportedWorkload struct {
 	Object   string        `json:"object"`
 	Fate     impact.Fate   `json:"fate"`
@@ -34,12 +29,7 @@ type reportedReady struct {
 	After  *int `json:"after"`
 }
 
-func (r *forecastReport) addImpact(whole impact.Report) {
-	r.Verdict = reportedVerdict{Level: whole.Worst().String(), Text: r.clean(whole.Verdict())}
-	if whole.IsClear() {
-		r.Verdict.Level = "clear"
-	}
-
+func (r *forecastReport) addWorkloads(all []impact.Workload) {
 	known := func(count int) *int {
 		if count == impact.Unknown {
 			return nil
@@ -48,7 +38,7 @@ func (r *forecastReport) addImpact(whole impact.Report) {
 	}
 
 	r.Workloads = []reportedWorkload{}
-	for _, w := range whole.Workloads {
+	for _, w := range all {
 		r.Workloads = append(r.Workloads, reportedWorkload{
 			Object: pathOfObject(kinds.ObjectName(w.Object)), Fate: w.Fate, Ready: reportedReady{known(w.Now), known(w.Lowest), known(w.After)},
 			Downtime: w.HasOutage(), PDB: r.clean(w.Budget.Name), Setback: w.Setback, Unknown: r.clean(w.Doubt),

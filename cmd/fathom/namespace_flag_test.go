@@ -24,7 +24,7 @@ func TestNamespaceFlagNeedsNoKubeconfig(t *testing.T) {
 		code    int
 		says    string
 	}{
-		{"forecast -n store --fail-on warning -f " + manifest, 3, "Service store/cart"},
+		{"forecast -n store -f " + manifest, 3, "Service store/cart"},
 		{"print pods -n store", 0, "cart-"},
 		{"forecast -n No/Such -f " + manifest, exitFailed, "not a valid namespace name"},
 		{"print pods -n No/Such", exitFailed, "not a valid namespace name"},

@@ -62,7 +62,7 @@ func checkForecasts(t *testing.T, apply ...string) {
 	expect := func(want string, wantCode int, args ...string) {
 		t.Helper()
 
-		args = append([]string{"forecast", "-n", ns, "-o", "json", "--fail-on", "warning", "-f"}, args...)
+		args = append([]string{"forecast", "-n", ns, "-o", "json", "-f"}, args...)
 		if out, said, code := testcluster.Fathom(t, recorder.Env(t, c), args...); code != wantCode || outlineOf(t, out) != want {
 			t.Errorf("%v: exit %d, want %d and %s:\n%s%s", args, code, wantCode, want, out, said)
 		}
@@ -74,10 +74,13 @@ func checkForecasts(t *testing.T, apply ...string) {
 	}
 
 	expect("1 []", 0, writeShop(t, "web:1", "web:2"))
-	expect("1 [{audit now {spec.template.spec.containers[app].image 11}}]", 3, writeShop(t, "web:1", "web:latest"))
+	expect("1 [{audit now {spec.template.spec.containers[app].image 11}}]", 0, writeShop(t, "web:1", "web:latest"))
+	expect("1 [{audit now {spec.template.spec.containers[app].image 11}}]", 3, writeShop(t, "web:1", "web:latest"), "--fail-on", "warning")
 	expect("1 [{fault rollout {spec.template.spec.containers[app].resources.requests.cpu 11}}]", 3, writeShop(t, "10m", "960"))
 	expect("1 [{rejected now {spec.ports 6}}]", 3, writeShop(t, "port: 80,", "port: 80000,"))
-	expect("3 [{unread now { 1}} {unread now { 6}} {unread now { 11}}]", 3, writeShop(t), "--as=nobody", "--fail-on-unknown")
+	expect("0 [{unread now { 1}} {unread now { 6}} {unread now { 11}}]", 1, writeShop(t), "--as=nobody")
+	expect("1 []", 0, writeShop(t, "web:1", "web:2"), "--as=ci")
+	expect("1 []", 3, writeShop(t, "web:1", "web:2"), "--as=ci", "--fail-on-unknown")
 	expect("3 []", 0, writeShop(t), "--delete")
 
 	for _, r := range recorder.Requests() {
@@ -100,7 +103,7 @@ func TestForecastOfDowntime(t *testing.T) {
 	expect := func(wantCode int, args []string, parts ...string) {
 		t.Helper()
 
-		out, said, code := testcluster.Fathom(t, c.Env(t), append([]string{"forecast", "-n", ns, "--fail-on", "warning", "-f"}, args...)...)
+		out, said, code := testcluster.Fathom(t, c.Env(t), append([]string{"forecast", "-n", ns, "-f"}, args...)...)
 		if testactions.WantContains(t, out, parts...); code != wantCode {
 			t.Errorf("exit %d, want %d:\n%s%s", code, wantCode, out, said)
 		}
@@ -111,9 +114,12 @@ func TestForecastOfDowntime(t *testing.T) {
 	expect(0, []string{withStrategy(gentle, "web:2")}, "No problem found", "2 → 1 → 2 ready  rolling update")
 	expect(3, []string{withStrategy(abrupt, "web:2")}, "WARNING Deployment "+ns+"/web, downtime", "2 → 0 → 2 ready")
 
+	stopped := writeShop(t, "spec:\n  selector: {matchLabels", "spec:\n  replicas: 0\n  selector: {matchLabels")
+	expect(0, []string{stopped, "-o", "json"}, `"outcome": "passed"`, `"level": "info"`, `"after": 0`)
+
 	c.Kubectl(t, "apply", "-n", ns, "-f", withStrategy(abrupt, "web:1"))
 	c.Settle(t, ns)
-	expect(0, []string{withStrategy(abrupt, "web:2"), "-o", "json"}, `"level": "critical"`, `"lowest": 0`, `"downtime": true`, `"severity": "info"`)
+	expect(0, []string{withStrategy(abrupt, "web:2"), "-o", "json"}, `"level": "info"`, `"lowest": 0`, `"downtime": true`, `"severity": "info"`)
 
 	claim := filepath.Join(t.TempDir(), "claim.yaml")
 	testactions.Must(t, os.WriteFile(claim, []byte("apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: {name: scratch}\n"+

@@ -25,7 +25,7 @@ func TestScaleForecastInput(t *testing.T) {
 			var times []time.Duration
 
 			for range min(*scaleRepeat, 3) {
-				cmd := exec.Command(testcluster.Binary(t, "fathom"), "forecast", "-f", "-", run.mode)
+				cmd := exec.Command(testcluster.Binary(t, "fathom"), "forecast", "-f", "-", "--fail-on", "never", run.mode)
 				cmd.Env, cmd.Stdin = []string{"HOME=" + t.TempDir(), "KUBECONFIG=" + c.Kubeconfig()}, strings.NewReader(manifestsOf(apps, run.configMap))
 
 				if out, err := cmd.Output(); err != nil || !strings.Contains(string(out), "would change") {

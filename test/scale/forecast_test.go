@@ -41,7 +41,7 @@ func (r *scaleRun) compareForecast(what string, changed *appsv1.Deployment, most
 
 	var times [2][]time.Duration
 	for range min(*scaleRepeat, 3) {
-		for i, args := range [][]string{baseline, {"forecast", "-f", "-"}} {
+		for i, args := range [][]string{baseline, {"forecast", "-f", "-", "--fail-on", "never"}} {
 			r.even()
 
 			cmd := exec.Command(testcluster.Binary(r.t, "fathom"), append(args, "--timeout", completeTimeout.String())...)

@@ -112,6 +112,8 @@ var admissionInputs = []string{
 	"MutatingWebhookConfiguration", "ValidatingWebhookConfiguration", "ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding",
 }
 
+const podsForbidden = "forbidden: needs create on pods"
+
 // tryPod reports whether a dry run has decided.
 func (r *plan) tryPod(ctx context.Context) bool {
 	switch {
@@ -128,7 +130,7 @@ func (r *plan) tryPod(ctx context.Context) bool {
 		r.next, r.refusal = admitted, ""
 		return true
 	case IsUnauthorized(err):
-		r.untried = "forbidden: needs create on pods"
+		r.untried = podsForbidden
 	case strings.Contains(err.Error(), "exceeded quota"): // old pods may make room, and quotas come last
 		r.refusal = ""
 		return true

@@ -159,6 +159,12 @@ func (r *plan) conditions(status corev1.ConditionStatus, types ...corev1.PodCond
 	return all
 }
 
+func isUnschedulable(pod *corev1.Pod) bool {
+	return slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
+		return c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonUnschedulable
+	})
+}
+
 func (r *plan) setUnschedulable(pod *corev1.Pod, why string) {
 	pod.Status = corev1.PodStatus{Phase: corev1.PodPending, Conditions: r.conditions(corev1.ConditionFalse, corev1.PodScheduled)}
 	pod.Status.Conditions[0].Reason, pod.Status.Conditions[0].Message = corev1.PodReasonUnschedulable, why

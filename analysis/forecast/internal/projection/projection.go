@@ -122,6 +122,8 @@ type Rollout struct {
 	Serving   int  // pods
 	Served    int  // before
 	IsPlaced  bool // the scheduler was simulated
+	// WasUnschedulable means that a pod had no node before.
+	WasUnschedulable bool
 	// Stall says why the controller replaces no further pod, although none is stuck.
 	Stall string
 	// Doubt says why it may not be stuck after all.
@@ -137,6 +139,8 @@ type Outcome struct {
 	Limits    sets.Set[string] // what no forecast could check
 	// Makers has the StatefulSet of each new PVC.
 	Makers map[kinds.ObjectName]kinds.ObjectName
+	// IsDryRunForbidden means that the user may not create the new pods.
+	IsDryRunForbidden bool
 }
 
 type projector struct {

@@ -44,12 +44,14 @@ func (p *projector) rollOut(ctx context.Context, plans []*plan) {
 
 		if r.Creates && r.untried != "" {
 			p.Unchecked.Insert("admission webhooks and policies for new pods (" + r.untried + ")")
+			p.IsDryRunForbidden = p.IsDryRunForbidden || r.untried == podsForbidden
 		}
 		if r.Creates && r.untried == "" && !r.IsRefused && r.of.Kind != "Pod" {
 			isTriedAsCaller = true
 		}
 
 		r.writeStatus()
+		r.WasUnschedulable = slices.ContainsFunc(r.existing, isUnschedulable)
 		p.Rollouts[r.id()] = r.Rollout
 	}
 
