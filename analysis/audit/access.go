@@ -29,7 +29,7 @@ var accessChecks = []*Check{
 		Problem: "Non-default subjects have cluster-admin permissions",
 		Fix:     "Bind a least-privilege role instead. Add an exception for administrators who need full access.", run: func(j *judge) { j.ways(true) }},
 	{ID: "escalation", Title: "No known RBAC escalation path leads to cluster-admin", Severity: finding.Critical, CIS: "5.1.8", needs: []part{clusterBindings, clusterRoles},
-		covers:  []part{accounts, pods, replicaSets, namespaces, roleBindings, roles, cronJobs, nodes},
+		covers:  []part{accounts, pods, replicaSets, namespaces, roleBindings, roles, templates, nodes},
 		Problem: "RBAC allows privilege escalation to cluster-admin",
 		Fix:     "Revoke the permissions used in the first step of the escalation path, or in a later step. To block privileged pods, enforce the baseline Pod Security Standard.", run: func(j *judge) { j.ways(false) }},
 	{ID: "open-bindings", Title: "Only default roles are bound to catch-all groups", Severity: finding.Critical, covers: []part{clusterBindings, clusterRoles, roleBindings, roles},
@@ -94,7 +94,10 @@ func (e *evidence) readTokens(ctx context.Context) {
 				why += " Last used on " + used + "."
 			}
 		}
-		e.note("token-secrets", objectOf(secrets, o), remark{field: "type", why: why})
+
+		secret := objectOf(secrets, o)
+		secret.system = secret.system || isGeneratedToken(o, account)
+		e.note("token-secrets", secret, remark{field: "type", why: why})
 	})
 
 	if _, sealed := errors.AsType[*stored.EncryptedError](read.Err); !sealed && stored.Withheld(read.Err) {

@@ -69,7 +69,7 @@ var failing = map[string]trial{
 	"mesh-coverage":         {replace("sidecar.istio.io/status: injected", "linkerd.io/inject: enabled"), "Restart Deployment web to inject the sidecar"},
 	"mesh-strict":           {replace("mode: STRICT", "mode: UNSET"), "No PeerAuthentication sets a mode"},
 	"mesh-roots":            {func(w *world) { w.certificateEnds = 48 * time.Hour }, "Expires on"},
-	"etcd-members":          {replace("{name: etcd, image", "{name: etcd-ZONE, image", "{name: proxy-ZONE, namespace: kube-system}", "{name: e, namespace: kube-system, annotations: {kubernetes.io/config.mirror: x}}", "{nodeName: worker-ZONE, hostNetwork: true, containers: [{name: proxy,", "{nodeName: cp-a, containers: [{name: etcd,"), "1 voting member"},
+	"etcd-members":          {replace("{name: etcd, image", "{name: etcd-ZONE, image", "{name: kube-proxy-ZONE, namespace: kube-system}", "{name: e, namespace: kube-system, annotations: {kubernetes.io/config.mirror: x}}", "{nodeName: worker-ZONE, hostNetwork: true, containers: [{name: proxy,", "{nodeName: cp-a, containers: [{name: etcd,"), "1 voting member"},
 	"etcd-spread":           {replace("zone: ZONE,", "zone: a,"), "Losing zone a would cause an outage: it runs 3 of 3 members."},
 	"etcd-advisories":       {replace("e:3.7.1-0", "e:3.6.4-0"), "advisory/"},
 	"api-servers":           {replace("kubernetes.io/hostname: cp-ZONE", "kubernetes.io/hostname: cp-a"), "Losing host cp-a would cause an outage: it runs 3 of 3 API servers"},

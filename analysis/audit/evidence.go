@@ -161,8 +161,13 @@ func gather(ctx context.Context, t Target, o Options) (*evidence, error) {
 func objectOf(p part, o metav1.Object) object { return named(p, o.GetNamespace(), o.GetName()) }
 
 func named(p part, namespace, name string) object {
+	isSystem := belongsToComponent(namespace, name)
+	if p == namespaces {
+		isSystem = platform.IsSystemNamespace(name)
+	}
+
 	r := resources[p]
-	return object{kind: r.Kind, namespace: namespace, name: name, system: platform.IsSystemNamespace(namespace) || p == namespaces && platform.IsSystemNamespace(name),
+	return object{kind: r.Kind, namespace: namespace, name: name, system: isSystem,
 		place: Place{GVR: r.GVR, Kind: r.Kind, Namespace: namespace, Name: name}}
 }
 

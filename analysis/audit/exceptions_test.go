@@ -82,7 +82,7 @@ func TestSince(t *testing.T) {
 	if s := r.Since; s.New != 1 || !r.check(t, "image-digest").Results[0].New || len(s.Fixed) != 1 || s.Fixed[0].Check != "quotas" || len(s.Unknown) != 1 || s.Unknown[0].Check != "removed-api-helm" {
 		t.Errorf("%+v", s)
 	}
-	if !r.Fails(finding.Info) || r.Fails(finding.Warning) {
+	if failed, _ := r.Severities(); len(failed) == 0 || slices.Max(failed) != finding.Info {
 		t.Error("only checks of the severity info fail")
 	}
 	onNode, remote := with("token-file").audit(t), goodWorld(t)

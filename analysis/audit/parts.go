@@ -23,7 +23,8 @@ const (
 	kubelets      part = "kubelets"
 	someKubelet   part = "some kubelet"
 	someBackup    part = "backups"
-	workloads     part = "workloads" // pods, and the templates of CronJobs
+	workloads     part = "workloads" // pods and templates
+	templates     part = "templates" // of the workloads without pods
 	flagz         part = "flagz"
 	tlsSecrets    part = "TLS Secrets"
 	metrics       part = "metrics"
@@ -57,6 +58,8 @@ var (
 	services       = declare("services/v1", "Service", true)
 	replicaSets    = declare("replicasets.apps/v1", "ReplicaSet", true)
 	daemonSets     = declare("daemonsets.apps/v1", "DaemonSet", true)
+	deployments    = declare("deployments.apps/v1", "Deployment", true)
+	statefulSets   = declare("statefulsets.apps/v1", "StatefulSet", true)
 	jobs           = declare("jobs.batch/v1", "Job", true)
 	cronJobs       = declare("cronjobs.batch/v1", "CronJob", true)
 	budgets        = declare("poddisruptionbudgets.policy/v1", "PodDisruptionBudget", true)

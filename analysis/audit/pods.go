@@ -315,13 +315,16 @@ func (e *evidence) readConfigMaps(ctx context.Context) {
 
 func (e *evidence) readScans(ctx context.Context) {
 	e.objects(ctx, scans, func(o *unstructured.Unstructured) {
+		scanned := objectOf(scans, o)
+		scanned.system = belongsToComponent(o.GetNamespace(), o.GetLabels()["trivy-operator.resource.name"])
+
 		n, found, _ := unstructured.NestedInt64(o.Object, "report", "summary", "criticalCount")
 		if !found {
-			e.note("image-scans", objectOf(scans, o), doubt("report.summary", "The report has no criticalCount."))
+			e.note("image-scans", scanned, doubt("report.summary", "The report has no criticalCount."))
 			return
 		}
 
 		image := watchers.TextAt(o.Object, "report", "artifact", "repository") + ":" + watchers.TextAt(o.Object, "report", "artifact", "tag")
-		e.note("image-scans", objectOf(scans, o), unless(n == 0, "report.summary.criticalCount", fmt.Sprintf("Critical vulnerabilities in %s: %d.", image, n)))
+		e.note("image-scans", scanned, unless(n == 0, "report.summary.criticalCount", fmt.Sprintf("Critical vulnerabilities in %s: %d.", image, n)))
 	})
 }

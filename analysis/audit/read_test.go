@@ -127,7 +127,7 @@ func TestFailingDiscovery(t *testing.T) {
 		w := goodWorld(t)
 
 		r := w.auditOf(t, failingDiscovery{w.origin(t), group})
-		if r.HasUnknown(0) != want.unknown || r.ReadFailed() != want.fails {
+		if _, unknown := r.Severities(); (len(unknown) > 0) != want.unknown || r.ReadFailed() != want.fails {
 			t.Errorf("%s: want %+v, got %s %v", group, want, r.Summary(), r.Gaps)
 		}
 	}

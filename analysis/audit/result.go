@@ -216,16 +216,23 @@ func (r *Report) Summary() string {
 	return figure.Plural(len(r.Checks), "check") + ": " + strings.Join(all, ", ") + "."
 }
 
-// Fails reports whether a check of a severity or a worse one fails.
-func (r *Report) Fails(least finding.Severity) bool {
-	return slices.ContainsFunc(r.Checks, func(o Outcome) bool { return o.Status == Fail && o.Level >= least })
+// Severities returns those of the checks that fail, and of those that have an unknown result apart from system components.
+func (r *Report) Severities() (failed, unknown []finding.Severity) {
+	for _, check := range r.Checks {
+		if check.Status == Fail {
+			failed = append(failed, check.Level)
+		}
+		if slices.ContainsFunc(check.Results, func(x Result) bool { return x.Status == Unknown && !x.System }) {
+			unknown = append(unknown, check.Level)
+		}
+	}
+
+	return failed, unknown
 }
 
-// HasUnknown reports whether a check of a severity or a worse one has an unknown result, apart from system components.
-func (r *Report) HasUnknown(least finding.Severity) bool {
-	return slices.ContainsFunc(r.Checks, func(o Outcome) bool {
-		return o.Level >= least && slices.ContainsFunc(o.Results, func(x Result) bool { return x.Status == Unknown && !x.System })
-	})
+// LacksPods reports whether they were forbidden. Without them, an audit says next to nothing about a namespace.
+func (r *Report) LacksPods() bool {
+	return slices.ContainsFunc(r.Gaps, func(gap coverage.Gap) bool { return gap.Resource == string(pods) && gap.Level == coverage.Forbidden })
 }
 
 // ReadFailed reports whether a server error or a timeout has left the report incomplete.

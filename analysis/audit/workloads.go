@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -70,13 +69,8 @@ func (e *evidence) readPods(ctx context.Context) {
 		e.takeProxy(p)
 		e.takePod(p, objectOf(pods, p).place, checks)
 	})
-	typed(ctx, e, cronJobs, func(c *batchv1.CronJob) { // its next pod has to pass, too
-		o, template := objectOf(cronJobs, c), c.Spec.JobTemplate.Spec.Template
-		p := &corev1.Pod{ObjectMeta: template.ObjectMeta, Spec: template.Spec}
-		p.Namespace, p.OwnerReferences = c.Namespace, []metav1.OwnerReference{{Kind: o.kind, Name: c.Name, Controller: new(true)}}
-		e.takePod(p, o.place, checks)
-	})
-	e.unread[workloads] = cmp.Or(e.unread[pods], e.unread[cronJobs])
+	e.readTemplates(ctx, checks)
+	e.unread[workloads] = cmp.Or(e.unread[pods], e.unread[templates])
 	if e.api == nil && e.unread[pods] != "" { // the oldest API server may be among the rest
 		e.unread[theVersion] = e.unread[pods]
 	}
@@ -96,6 +90,7 @@ func (e *evidence) workloadOf(p *corev1.Pod, at Place) *workload {
 	}
 	w := e.byOwner[o.id()]
 	if w == nil {
+		o.system = isSystemComponent(o.name, p)
 		w = &workload{object: o, labels: p.Labels, nodes: map[string]int{}, remarks: map[*Check]remarked{}, level: psa.LevelRestricted,
 			breaks: map[psa.Level]violation{}, open: map[string]string{}}
 		n := e.namespace(p.Namespace)

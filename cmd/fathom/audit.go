@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"slices"
 	"time"
 
 	xterm "github.com/charmbracelet/x/term"
@@ -16,7 +15,6 @@ import (
 	"fathom/analysis/audit/report"
 	"fathom/cmd/fathom/app"
 	"fathom/internal/coverage"
-	"fathom/internal/finding"
 	"fathom/internal/run"
 	"fathom/theme"
 	"fathom/ui/draw"
@@ -27,14 +25,14 @@ import (
 )
 
 type auditFlags struct {
-	out, to, failOn, since, exceptions string
-	secrets, all, printRole, fullRole  bool
-	failOnUnknown                      bool
-	timeout                            time.Duration
+	out, to, since, exceptions        string
+	secrets, all, printRole, fullRole bool
+	gate                              gate
+	timeout                           time.Duration
 }
 
 func newAudit(f *flags) *cobra.Command {
-	var a auditFlags
+	a := auditFlags{gate: gate{isReport: true}}
 	cmd := &cobra.Command{
 		Use: "audit", Short: "Report on security, production readiness and upgrade blockers", Args: noArgs,
 		Long: `Audit the cluster and write a report to standard output. Always read-only.
@@ -42,8 +40,7 @@ Each check is reported as pass, fail, unknown, not applicable, or accepted (by a
 exception). There is no score. With -n, only namespace-level checks run.
 
 Exits 3 if a result matches --fail-on or --fail-on-unknown. Otherwise exits 1 if
-the audit could not run, or if a server error or timeout left it incomplete.
-Without these flags, unreachable kubelets only cause a warning.`,
+a server error or a timeout left the audit incomplete, or pods are forbidden.`,
 		Example: `  # Write an HTML report, and log every request sent
   fathom audit -o html --request-log requests.jsonl >audit.html
 
@@ -72,8 +69,8 @@ Without these flags, unreachable kubelets only cause a warning.`,
 	outputFlag(cmd, &a.out, report.Formats...)
 	fl := cmd.Flags()
 	fl.StringVar(&a.to, "to", "", "target Kubernetes version, such as 1.37 (default: the next minor version)")
-	fl.Var(oneOf{&a.failOn, severities}, "fail-on", "exit with code 3 if a check of this severity or higher fails: info, warning, critical")
-	fl.BoolVar(&a.failOnUnknown, "fail-on-unknown", false, "exit with code 3 if a result is unknown; with --fail-on, only for checks of that severity or higher")
+	a.gate.addFailOn(fl, "a failed check")
+	a.gate.addFailOnUnknown(fl, "a result")
 	fl.StringVar(&a.since, "since", "", "show findings that are new or fixed since this earlier JSON report")
 	fl.StringVar(&a.exceptions, "exceptions", "", "YAML file of accepted findings, each with a reason and an expiry date")
 	fl.BoolVar(&a.secrets, "read-secrets", false, "read Secrets to check Helm releases, TLS certificates, and encryption in etcd and backups (etcd reads bypass the audit log)")
@@ -140,23 +137,19 @@ func runAudit(ctx context.Context, f *flags, a auditFlags) error {
 		fmt.Fprintln(os.Stderr, "fathom: the audit is incomplete: "+audit.Clean(coverage.Describe(r.Gaps)))
 	}
 
-	return a.exitCodeOf(r)
+	return a.gate.end(a.answerOf(r))
 }
 
-func (a auditFlags) exitCodeOf(r *audit.Report) error {
-	least := finding.Severity(max(0, slices.Index(severities, a.failOn)))
+func (a auditFlags) answerOf(r *audit.Report) (found answer) {
+	found.found, found.unknown = r.Severities()
+	found.isIncomplete = r.LacksPods() || r.ReadFailedBeyondKubelets()
 
 	// Some API servers can never reach their kubelets. That only fails a run whose exit code vouches for the checks.
-	isGate := a.failOn != "" || a.failOnUnknown
-
-	switch {
-	case a.failOn != "" && r.Fails(least), a.failOnUnknown && r.HasUnknown(least):
-		return exitCode(exitBad)
-	case r.ReadFailedBeyondKubelets(), isGate && r.ReadFailed():
-		return exitCode(exitFailed)
-	default:
-		return nil
+	if a.gate.isAskedFor() && r.ReadFailed() {
+		found.isIncomplete = true
 	}
+
+	return found
 }
 
 // auditOnce connects, audits and disconnects, so that no request follows those that the report counts.

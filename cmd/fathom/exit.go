@@ -31,7 +31,7 @@ type answer struct {
 	// unknown has the severity of each finding that evidence was missing for, such as a kind that the role view withholds.
 	unknown []finding.Severity
 
-	hasFailed    bool // what was waited for has ended badly, which no threshold excuses
+	hasFailed    bool // a rollout has failed, a file is corrupt or a server is down, which no threshold excuses
 	isIncomplete bool // something that was asked for could not be read or judged
 	isTimedOut   bool // what was waited for has not ended
 }
@@ -105,10 +105,16 @@ func (g gate) failsOnUnknown(severity finding.Severity) bool {
 	return g.failOnUnknown && severity >= g.threshold()
 }
 
+// isAskedFor reports whether a flag makes a report fail on its contents.
+func (g gate) isAskedFor() bool { return g.failOnUnknown || slices.Contains(severities, g.failOn) }
+
 // threshold returns the severity that --fail-on names, or the lowest.
 func (g gate) threshold() finding.Severity {
 	return finding.Severity(max(0, slices.Index(severities, g.failOn)))
 }
+
+// end is for a command whose last line needs no more than it has printed.
+func (g gate) end(a answer) error { return g.exit(g.judge(a)) }
 
 // exit returns what a command returns once it has reported a conclusion.
 func (g gate) exit(o conclusion) error {

@@ -63,7 +63,7 @@ status: {phase: Running}
 ---
 apiVersion: v1
 kind: Pod
-metadata: {name: proxy-ZONE, namespace: kube-system}
+metadata: {name: kube-proxy-ZONE, namespace: kube-system}
 spec: {nodeName: worker-ZONE, hostNetwork: true, containers: [{name: proxy, image: "proxy:1"}]}
 status: {phase: Running, containerStatuses: [{name: proxy, image: "registry.example.com/proxy:1", imageID: "proxy@sha256:same", state: {running: {}}}]}
 ---
