@@ -56,8 +56,8 @@ func TestDoctorAsksAboutTheNamespace(t *testing.T) {
 func TestDoctorUnreachable(t *testing.T) {
 	c := cluster.OpenUnreachable(t)
 	r := doctor.Examine(t.Context(), c, c.Identity().Namespace)
-	if r.Exit() != 1 || !strings.Contains(r.Problem, "expired on") || !strings.Contains(r.Problem, "refused") {
-		t.Errorf("exit %d: %s", r.Exit(), r.Problem)
+	if len(r.Failures) == 0 || !strings.Contains(r.Problem, "expired on") || !strings.Contains(r.Problem, "refused") {
+		t.Errorf("failures %q: %s", r.Failures, r.Problem)
 	}
 	status := map[string]string{}
 	for _, x := range r.Certificates {
@@ -82,7 +82,7 @@ func TestDoctorWithNothing(t *testing.T) {
 		t.Skip("this user has a kubeconfig")
 	}
 
-	if r := doctor.Examine(t.Context(), c, ""); r.Exit() != 1 || r.Problem == "" {
+	if r := doctor.Examine(t.Context(), c, ""); len(r.Failures) == 0 || r.Problem == "" {
 		t.Errorf("%+v", r)
 	}
 }

@@ -23,6 +23,8 @@ type Report struct {
 	Missing      []cluster.Missing   `json:"missing"`
 	// Problem says why nothing can be shown. It is empty if something can.
 	Problem string `json:"problem,omitempty"`
+	// Failures has a line for each thing that does not work.
+	Failures []string `json:"failures"`
 }
 
 // KubeReport describes the API server.
@@ -127,6 +129,7 @@ func Examine(ctx context.Context, c *cluster.Cluster, namespace string) Report {
 	if !d.reachable() {
 		d.Problem = d.problem()
 	}
+	d.Failures = d.findFailures()
 	return d.Report
 }
 
@@ -147,14 +150,6 @@ func (d *doctor) recognized(r *cluster.Recognition) {
 	case r.Verdict() == cluster.Different:
 		d.Etcd.SameCluster = "no"
 	}
-}
-
-// Exit returns the exit code: 0 if something can be shown, and 1 otherwise.
-func (r Report) Exit() int {
-	if r.reachable() {
-		return 0
-	}
-	return 1
 }
 
 func (r Report) reachable() bool {

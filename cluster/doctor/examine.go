@@ -32,6 +32,12 @@ type doctor struct {
 // soon is how long before its expiry a certificate is reported as expiring soon.
 const soon = 30 * 24 * time.Hour
 
+// The statuses of a certificate with which no connection works.
+const (
+	expired     = "expired"
+	notValidYet = "not valid yet"
+)
+
 func (d *doctor) cert(use, source string, leaf *x509.Certificate) {
 	if leaf == nil {
 		return
@@ -43,9 +49,9 @@ func (d *doctor) cert(use, source string, leaf *x509.Certificate) {
 	}
 	switch {
 	case left < 0:
-		r.Status = "expired"
+		r.Status = expired
 	case time.Now().Before(leaf.NotBefore):
-		r.Status = "not valid yet"
+		r.Status = notValidYet
 	case left < soon:
 		r.Status = "expires soon"
 	}
@@ -143,6 +149,7 @@ func (d *doctor) endpoint(ctx context.Context, m *cluster.Member, known []*pb.Me
 		d.cert("certificate of etcd", m.Endpoint, state.PeerCertificates[0])
 	}
 	if err != nil {
+		r.Denied = cluster.FailureOf(err) == cluster.LoginNeeded // it has answered, and wants another client certificate
 		r.Error = cmp.Or(e.Forward().Failure(m.Endpoint), cluster.Explain(err))
 		return r
 	}
@@ -151,7 +158,7 @@ func (d *doctor) endpoint(ctx context.Context, m *cluster.Member, known []*pb.Me
 	s, err := m.Status(ctx)
 	r.LatencyMS = milliseconds(time.Since(began))
 	if err != nil {
-		r.Denied = cluster.IsDenied(err)
+		r.Denied = cluster.IsDenied(err) || cluster.FailureOf(err) == cluster.LoginNeeded
 		r.Error = cluster.Explain(err)
 		return r
 	}

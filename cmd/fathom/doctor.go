@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -23,18 +24,23 @@ func newDoctor(f *flags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Check connectivity, certificates, permissions and this node",
+		Long: `Check the API server, etcd's members, the certificates, your permissions and, on
+a control-plane node, its components.
+
+Exits 1 if one of them is down or a certificate is not valid. Missing permissions
+and missing credentials for etcd are reported, but are no failure.`,
 		Example: `  # Find out why fathom cannot connect
   fathom doctor
 
-  # Exit 1 if a component is down, for monitoring
-  fathom doctor --check -o json`,
+  # Print only what fails, for monitoring
+  fathom doctor --check`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return withinTimeout(cmd, timeout, overtime, func(ctx context.Context) error { return runDoctor(ctx, f, out, check) })
 		},
 	}
 	cmd.Flags().DurationVar(&timeout, "timeout", 15*time.Second, "how long to wait for the servers")
-	cmd.Flags().BoolVar(&check, "check", false, "exit 1 if the API server, an etcd member or a component on this control-plane node is down")
+	cmd.Flags().BoolVar(&check, "check", false, "print only what fails; JSON stays whole")
 	outputFlag(cmd, &out, "table", "json")
 	return cmd
 }
@@ -68,7 +74,9 @@ type hostPart struct {
 	Facts  string `json:"facts"`
 }
 
-func runDoctor(ctx context.Context, f *flags, out string, check bool) error {
+var doctorGate = gate{badCode: exitFailed}
+
+func runDoctor(ctx context.Context, f *flags, out string, onlyFailures bool) error {
 	opts := f.options() // not f.open, whose warning about the kubeconfig is in the report
 	warnOfNewer(opts.Memory.Newer())
 	c, err := cluster.Open(opts)
@@ -84,34 +92,52 @@ func runDoctor(ctx context.Context, f *flags, out string, check bool) error {
 	}
 	var d diagnosis
 	var wg sync.WaitGroup
-	down := false
+	var hostFailures []string
 	if h := host.Find(c); h != nil && h.Serves() {
 		wg.Go(func() {
 			r := outage.Explain(h.Look(ctx))
-			d.Host, down = reportOf(r), r.Down()
+			d.Host, hostFailures = reportOf(r), failuresOf(r)
 		})
 	}
 	wg.Go(func() { d.Prometheus = examinePrometheus(ctx, f, c) })
 	d.Report = doctor.Examine(ctx, c, namespace)
-	if wg.Wait(); out == "json" {
+	wg.Wait()
+	d.Failures = slices.Insert(d.Failures, 0, hostFailures...) // what is down on the node is the cause of the rest
+
+	concluded := doctorGate.judge(answer{hasFailed: len(d.Failures) > 0})
+
+	switch {
+	case out == "json":
 		err = printJSON(d)
-	} else {
+	case onlyFailures:
+		d.printFailures()
+	default:
 		d.Host.print()
 		err = d.WriteTable(stdout)
 		d.Prometheus.print()
+		d.printFailures()
+		if concluded == passed {
+			say("No check failed.")
+		}
 	}
-	if err == nil && (d.Exit() != 0 || check && (down || serverDown(d.Report))) {
-		return exitCode(exitFailed)
-	}
-	return err
+
+	return cmp.Or(err, doctorGate.exit(concluded))
 }
 
-// serverDown reports whether the API server or a member of etcd does not do its work.
-func serverDown(r doctor.Report) bool {
-	if k := r.Kubernetes; k != nil && (!k.Reachable || slices.ContainsFunc(k.Readyz, func(c cluster.Check) bool { return !c.OK })) {
-		return true
+func (d diagnosis) printFailures() {
+	for _, failure := range d.Failures {
+		sayWrapped("FAILED", failure)
 	}
-	return r.Etcd != nil && slices.ContainsFunc(r.Etcd.Endpoints, doctor.EndpointReport.IsDown)
+}
+
+func failuresOf(r *outage.Report) (failures []string) {
+	for _, cause := range r.Causes {
+		if cause.Down() {
+			failures = append(failures, cause.Why)
+		}
+	}
+
+	return failures
 }
 
 func reportOf(r *outage.Report) *hostReport {

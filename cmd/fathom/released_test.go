@@ -249,7 +249,7 @@ func (o offered) exitCodes(t *testing.T) {
 	for _, line := range []string{"version", "--no-such-flag", "print", "journal", "journal verify no-such-file", "snapshot status", "snapshot status no-such-file"} {
 		o.add("exit %d fathom %s", execute(append(strings.Fields(line), "--config=")), line)
 	}
-	o.add("exit %d fathom doctor, if nothing answers", doctor.Report{}.Exit())
+	o.add("exit %d fathom doctor, if nothing answers", doctorGate.badCode)
 	o.add("exit %d fathom snapshot drill, if it fails", printReport(backup.Report{Verdict: backup.Failed}, "json"))
 }
 

@@ -34,8 +34,8 @@ func testDoctor(t *testing.T, s *sandbox) {
 			t.Fatal(err)
 		}
 		t.Log("\n" + b.String())
-		if r.Exit() != 0 || r.Problem != "" {
-			t.Errorf("exit %d, problem %q", r.Exit(), r.Problem)
+		if len(r.Failures) > 0 || r.Problem != "" {
+			t.Errorf("failures %q, problem %q", r.Failures, r.Problem)
 		}
 		if !r.Kubernetes.Reachable || r.Kubernetes.Version == "" || r.Kubernetes.Resources < 30 || len(r.Kubernetes.Readyz) < 5 {
 			t.Errorf("Kubernetes: %+v", r.Kubernetes)
