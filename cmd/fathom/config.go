@@ -23,6 +23,7 @@ import (
 	"fathom/internal/config/k9s"
 	"fathom/internal/config/settings"
 	"fathom/internal/private"
+	"fathom/internal/safe"
 	"fathom/keymap"
 	"fathom/theme"
 	"fathom/views"
@@ -305,6 +306,17 @@ func (c *config) readK9s() {
 	}
 	if c.k9s, c.faults = k9s.Load(k9s.Find(os.Getenv, runtime.GOOS, folder)); err != nil {
 		c.faults = errors.Join(c.errorf(c.K9s.Line, "k9s: %v", err), c.faults)
+	}
+}
+
+// warnOfFaults is for a command whose aliases and columns may come from k9s' files.
+func (c *config) warnOfFaults() {
+	if c.faults == nil {
+		return
+	}
+
+	for fault := range strings.SplitSeq(c.faults.Error(), "\n") {
+		fmt.Fprintln(os.Stderr, safe.String("fathom: "+fault))
 	}
 }
 

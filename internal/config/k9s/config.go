@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"fathom/internal/config/settings"
 )
 
 // Settings are what k9s can have for all contexts, and for one.
@@ -44,6 +46,15 @@ func (s *Settings) config(_ string, n *yaml.Node) (string, error) {
 		what += "; read-only: locked until you type :unlock"
 	}
 	return what, err
+}
+
+// otherThanFalse matches a line that sets readOnly to anything else.
+var otherThanFalse = regexp.MustCompile(`(?im)^[^#\n]*read-?only["']?\s*[:=][ \t]*["']?[^f\s"']`)
+
+// mayBeReadOnly is for a config.yaml that was skipped. The mistake may be anywhere, so only its lines can tell.
+func mayBeReadOnly(file string) bool {
+	data, err := settings.ReadFile(file, maxFile)
+	return err != nil || otherThanFalse.Match(data)
 }
 
 var notInPaths = regexp.MustCompile(`[:/]+`)

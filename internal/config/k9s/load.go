@@ -27,16 +27,23 @@ type reader func(file string, n *yaml.Node) (string, error)
 func Load(p Places) (Files, error) {
 	f := Files{contexts: map[string]*Settings{}}
 	var faults []error
-	read := func(name string, take reader) {
-		if err := f.read(name, take); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			faults = append(faults, fmt.Errorf("%s was skipped: %s", name, reason(name, err)))
+	read := func(name string, take reader) (skipped bool) {
+		err := f.read(name, take)
+		if err == nil || errors.Is(err, fs.ErrNotExist) {
+			return false
 		}
+
+		faults = append(faults, fmt.Errorf("%s was skipped: %s", name, reason(name, err)))
+		return true
 	}
 	settingsIn := func(folder string, s *Settings) {
 		read(filepath.Join(folder, "aliases.yaml"), f.aliases(s))
 		read(filepath.Join(folder, "hotkeys.yaml"), f.hotKeys(s))
 		read(filepath.Join(folder, "plugins.yaml"), f.plugins(s))
-		read(filepath.Join(folder, "config.yaml"), s.config)
+
+		if name := filepath.Join(folder, "config.yaml"); read(name, s.config) && mayBeReadOnly(name) {
+			s.readOnly = new(true)
+		}
 	}
 	if p.Config != "" {
 		settingsIn(p.Config, &f.everywhere)
