@@ -1,10 +1,15 @@
 package cluster
 
 import (
+	"fmt"
+	"os"
 	"strings"
 
 	"k8s.io/client-go/tools/clientcmd"
+	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 	"k8s.io/utils/ptr"
+
+	"fathom/internal/figure"
 )
 
 // Flags are the values of kubectl's connection flags; nil is a flag that was not given. They mirror cli-runtime's
@@ -39,7 +44,25 @@ func (f *Flags) Loader() clientcmd.ClientConfig {
 	user.Impersonate, user.ImpersonateUID = str(f.Impersonate), str(f.ImpersonateUID)
 	user.ImpersonateGroups, user.ImpersonateUserExtra = ptr.Deref(f.ImpersonateGroup, nil), parseUserExtra(ptr.Deref(f.ImpersonateUserExtra, nil))
 
-	return clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, o)
+	return clientcmd.NewNonInteractiveDeferredLoadingClientConfig(boundedRules{rules}, o)
+}
+
+// maxKubeconfig is room for thousands of contexts with their certificates, in bytes.
+const maxKubeconfig = 64 << 20
+
+// boundedRules refuses a file that cannot be a kubeconfig, such as a snapshot, because client-go would read it whole.
+type boundedRules struct {
+	*clientcmd.ClientConfigLoadingRules
+}
+
+func (r boundedRules) Load() (*clientcmdapi.Config, error) {
+	for _, file := range r.GetLoadingPrecedence() {
+		if info, err := os.Stat(file); err == nil && info.Size() > maxKubeconfig {
+			return nil, fmt.Errorf("%s exceeds the limit of %s", file, figure.Bytes(maxKubeconfig))
+		}
+	}
+
+	return r.ClientConfigLoadingRules.Load()
 }
 
 // parseUserExtra groups KEY=VALUE pairs by key. Like kubectl, it ignores an entry without "=".
