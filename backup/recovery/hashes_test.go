@@ -77,7 +77,7 @@ func TestUncomparedMembersAreReported(t *testing.T) {
 	p := plan(Replace)
 	p.uncompared = "Not compared."
 
-	if !slices.Contains(p.Cautions(), p.uncompared) || !slices.Contains(p.Afterwards(), p.uncompared) {
+	if !slices.Contains(p.Cautions(), p.uncompared) || !slices.Contains(p.Afterwards(), p.uncompared) || !p.IsUnverified() {
 		t.Errorf("before: %q; afterwards: %q", p.Cautions(), p.Afterwards())
 	}
 }

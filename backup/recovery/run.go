@@ -319,6 +319,9 @@ func shell(line string) error {
 	return nil
 }
 
+// IsUnverified reports whether a recovery has ended without a comparison of the members' data.
+func (p *Plan) IsUnverified() bool { return p.uncompared != "" && !p.Abandoned && !p.Back }
+
 // Afterwards says what is left to do when all steps are done.
 func (p *Plan) Afterwards() []string {
 	if p.Abandoned {

@@ -90,6 +90,10 @@ func verifyJournal(file string) error {
 	if err != nil {
 		return err
 	}
+	if r.Records == 0 && r.Torn != nil {
+		return fmt.Errorf("%s is not a journal or a request log: it has no record", file)
+	}
+
 	fmt.Fprintf(stdout, "%s: %d records", safe.String(r.Path), r.Records)
 	if r.Records > 0 {
 		fmt.Fprintf(stdout, ", %s to %s", r.First.Format(time.RFC3339), r.Last.Format(time.RFC3339))

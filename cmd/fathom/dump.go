@@ -128,10 +128,7 @@ func runDump(ctx context.Context, f *flags, path string, force bool, options dum
 	}
 	fmt.Fprintln(stdout, result.DescribeMasking(options))
 
-	if slices.ContainsFunc(result.Gaps, coverage.Gap.Fails) {
-		return exitCode(exitFailed)
-	}
-	return nil
+	return gate{isReport: true}.end(answer{isIncomplete: slices.ContainsFunc(result.Gaps, coverage.Gap.Fails)})
 }
 
 func collectDump(ctx context.Context, f *flags, file *snapfile.Writer, options dumpfile.Options) (dumpfile.Result, error) {

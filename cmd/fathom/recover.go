@@ -178,7 +178,7 @@ func recoverNode(ctx context.Context, f *flags, request recovery.Request, onlyPl
 	for _, line := range p.Afterwards() {
 		say(line)
 	}
-	return nil
+	return gate{}.end(answer{isIncomplete: p.IsUnverified()})
 }
 
 func printPlan(p *recovery.Plan, commands bool) {

@@ -132,10 +132,7 @@ func printStatus(s savedStatus, out string) error {
 		}
 		fmt.Fprint(stdout, plain.Table(rows...))
 	}
-	if err == nil && s.Bad() {
-		return exitCode(exitBad)
-	}
-	return err
+	return cmp.Or(err, gate{}.end(answer{hasFailed: s.Bad()}))
 }
 
 // withoutSample removes the sampled keys, which only the drill needs.
@@ -167,8 +164,5 @@ func printReport(r backup.Report, out string) error {
 		}
 		fmt.Fprintf(stdout, "%s%s\n", plain.Table(rows...), safe.String(backupviews.DrillVerdict(r)))
 	}
-	if err == nil && r.Verdict != backup.Passed {
-		return exitCode(exitBad)
-	}
-	return err
+	return cmp.Or(err, gate{}.end(answer{hasFailed: r.Verdict != backup.Passed}))
 }
