@@ -86,7 +86,7 @@ func Print(ctx context.Context, p pane.Pane, f Format, w io.Writer, columns ...s
 		if err != nil {
 			return fmt.Errorf("printing %s: %w", p.Ref().View, err)
 		}
-		if e, ok := p.(emptyPrinter); ready && ok && len(out.Rows) == 0 {
+		if e, ok := p.(EmptyPrinter); ready && ok && len(out.Rows) == 0 {
 			err = e.WhyEmpty(ctx)
 		}
 		if ready && err == nil {
@@ -188,8 +188,8 @@ type optionalPrinter interface{ ForPrint() pane.Pane }
 // allReader is a pane that reads one page at a time for the screen. For print, it reads everything.
 type allReader interface{ ReadAll() tea.Cmd }
 
-// emptyPrinter is a Printer that may return an error instead of no rows. It may send requests to find out.
-type emptyPrinter interface {
+// EmptyPrinter is a Printer that may return an error instead of no rows. It may send requests to find out.
+type EmptyPrinter interface {
 	WhyEmpty(ctx context.Context) error
 }
 

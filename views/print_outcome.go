@@ -7,16 +7,24 @@ import (
 
 	"fathom/cluster"
 	"fathom/internal/coverage"
+	"fathom/internal/figure"
 	"fathom/ui/pane"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
 // What a command says on stderr, and whether it fails, follows here from the state of its pane.
 
-// failureOf returns an error if a printed pane lacks data because of a server error or a timeout.
+// failureOf returns an error if a printed pane lacks data because of a server error or a timeout, or lacks a named namespace.
 func failureOf(p pane.Pane) error {
-	if state := p.State(); state.Lacks == coverage.Failed {
+	const mostNamed = 3
+
+	state := p.State()
+	if state.Lacks == coverage.Failed {
 		return fmt.Errorf("printing %s: output is incomplete: %s", p.Ref().View, state.Why)
+	}
+	if forbidden := watchers.NamedBeyond(p.Ref().Namespace, state.ReadIn); len(forbidden) > 0 {
+		return fmt.Errorf("printing %s: output is incomplete: forbidden in namespace %s", p.Ref().View, figure.Some(forbidden, mostNamed))
 	}
 
 	return nil

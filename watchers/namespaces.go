@@ -4,6 +4,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"fathom/internal/coverage"
 )
 
 // Wherever rows are selected by namespace, in a [Key] or on the command line, one text says which: "" for all
@@ -28,6 +30,15 @@ func Selects(selection, namespace string) bool {
 // Named returns the namespaces that a selection names. Those that match a pattern are not among them.
 func Named(selection string) []string {
 	return slices.DeleteFunc(strings.Split(selection, ","), func(part string) bool { return part == "" || strings.Contains(part, "*") })
+}
+
+// NamedBeyond returns the named namespaces that are not among the readable ones. Without any, nothing is known to be left out.
+func NamedBeyond(selection string, readable coverage.Readable) []string {
+	if readable == "" {
+		return nil
+	}
+
+	return slices.DeleteFunc(Named(selection), func(name string) bool { return slices.Contains(readable.Names(), name) })
 }
 
 // OneOf returns the first namespace that a selection names, or "" if there is none.

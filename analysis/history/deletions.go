@@ -89,6 +89,15 @@ func (m *merger) deletions() (all []*stored.Deleted) {
 	return all
 }
 
+// WhyNoPast is nil if a source knows deletions from before fathom has started. The text is untrusted.
+func (d *Deletions) WhyNoPast() error {
+	if d.etcd.name != "" || !d.kept.Since.IsZero() {
+		return nil
+	}
+
+	return fmt.Errorf("earlier deletions are unknown, because %s; compare with an earlier state, as in fathom diff 5m", d.etcd.why)
+}
+
 // DescribeReach says how far back the deletions are known, and what limits that. The text is untrusted.
 func (d *Deletions) DescribeReach(now time.Time, collection Collection) string {
 	return strings.Join(append([]string{d.describeStart(now, collection)}, d.etcd.notes...), " ")

@@ -86,6 +86,7 @@ func newPrint(f *flags) *cobra.Command {
 				return usageError{err}
 			}
 			f.warnOfStrayContext(args)
+			f.config.warnOfFaults()
 			what := printing{
 				line: strings.Join(args, " "), filter: expr, since: since, subresource: subresource,
 				format: views.Format(out), columns: columns, log: log,
@@ -203,14 +204,16 @@ func printView(ctx context.Context, f *flags, what printing) error {
 	if ref, err = what.applyFlags(ref, env); err != nil {
 		return err
 	}
-	if present := env.Present(); present != env && !cat.Saved(ref.View) {
+	if env.Present() != env && !cat.Saved(ref.View) {
 		if f.source.at != "" {
-			fmt.Fprintf(os.Stderr, "fathom: the %s view has no history, so --at does not apply\n", ref.View)
-		} else {
-			fmt.Fprintf(os.Stderr, "fathom: the %s view is not stored in dumps or snapshots, so --source does not apply\n", ref.View)
+			return fmt.Errorf("the %s view has no history: print it without --at", ref.View)
 		}
-		app.Watch(present)
-		env = present
+		if f.demo == nil {
+			return fmt.Errorf("the %s view is not stored in dumps or snapshots: print it without --source", ref.View)
+		}
+
+		env = env.Present()
+		app.Watch(env)
 		cat = f.printCatalog(env)
 	}
 	if env.Etcd != nil && (ref.View == "findings" || ref.View == "overview") { // wait for the finding that etcd belongs to another cluster
@@ -228,6 +231,9 @@ func printView(ctx context.Context, f *flags, what printing) error {
 	}
 	if err := what.write(withProgress(ctx), p); err != nil {
 		return cmp.Or(crash, env.WithNextStep(err))
+	}
+	if err := checkNamedExist(ctx, env, p); err != nil {
+		return err
 	}
 	if past := env.Past(); past != nil && !past.Estimate.Until.IsZero() && !past.Estimate.Asked.IsZero() {
 		fmt.Fprintf(os.Stderr, "fathom: this is the last state %s, when no Lease was renewed; after a restore of etcd, that period is lost\n",

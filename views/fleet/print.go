@@ -12,6 +12,7 @@ import (
 	"fathom/internal/coverage"
 	"fathom/ui/pane"
 	"fathom/views"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 )
 
@@ -123,6 +124,8 @@ func (p *mergedList) State() feed.State {
 			missing = append(missing, fmt.Sprintf("%s: %s", part.Name, status.Describe(p.Env.Now())))
 		case status.Phase == Live && !part.printed:
 			missing = append(missing, part.Name+": still loading")
+		case part.pane != nil && len(watchers.NamedBeyond(part.pane.Ref().Namespace, part.pane.State().ReadIn)) > 0:
+			missing = append(missing, part.Name+": "+part.pane.State().Why)
 		}
 	}
 

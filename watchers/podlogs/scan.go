@@ -37,11 +37,10 @@ const (
 // Scan reads logs once, to their present end, and passes on the records that match. It holds one record of each log at a time.
 // Set the exported fields, and call Run once.
 type Scan struct {
-	Targets    []Target
-	Runs       RunChoice
-	Since      time.Time
-	Tail       int64 // lines of each log; all unless positive
-	SharedTail bool  // the pods share the tail, as in a [Set]
+	Targets []Target
+	Runs    RunChoice
+	Since   time.Time
+	Tail    int64 // lines of each log; all unless positive
 
 	// NewMatcher returns the test for the records of one log.
 	NewMatcher func() func(record []Line) bool
@@ -66,8 +65,8 @@ type Covered struct {
 	Matches          int
 	Undecided        int // lines; see [Scan.CountUndecided]
 	Bytes            int64
-	Skipped          int64 // older lines of saved logs
-	Undated          bool  // a log has no timestamps, so Since does not apply to it
+	Forbidden        []string // named namespaces whose pods may not be listed
+	Undated          bool     // a log has no timestamps, so Since does not apply to it
 
 	// The logs begin between these times: the kubelet serves nothing from before a rotation.
 	FirstStart, LastStart time.Time
@@ -145,18 +144,14 @@ func (s *Scan) plan(ctx context.Context, target *Target) (jobs []scanJob) {
 		pods[container.namespace+"/"+container.pod] = true
 	}
 	s.cover(func(c *Covered) {
+		c.Forbidden = append(c.Forbidden, watchers.NamedBeyond(target.Pods.Namespace, list.state.ReadIn)...)
 		if c.Pods += list.pods; !list.state.Partial {
 			s.listed[target.Context] = pods
 		}
 	})
 
-	tail := s.Tail
-	if s.SharedTail {
-		tail = sharedTail(tail, list.pods)
-	}
-
 	for _, container := range list.containers {
-		jobs = append(jobs, scanJob{target, logRequest{container, s.Runs == PreviousRun, s.Since, tail}})
+		jobs = append(jobs, scanJob{target, logRequest{container, s.Runs == PreviousRun, s.Since, s.Tail}})
 	}
 	return jobs
 }
@@ -205,7 +200,7 @@ func (s *Scan) readRun(ctx context.Context, job scanJob, alreadyRead time.Time) 
 	}
 
 	var stopped error
-	skipped, err := job.read(ctx, job.logRequest, func(read *Line) bool {
+	err = job.read(ctx, job.logRequest, func(read *Line) bool {
 		if start.IsZero() && !read.Time.IsZero() {
 			start = read.Time
 			if start.Equal(alreadyRead) {
@@ -230,7 +225,6 @@ func (s *Scan) readRun(ctx context.Context, job scanJob, alreadyRead time.Time) 
 	sieve.endRecord()
 	report()
 	s.cover(func(c *Covered) {
-		c.Skipped += skipped
 		c.Undated = c.Undated || start.IsZero() && line.Text != ""
 	})
 

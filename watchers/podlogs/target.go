@@ -102,19 +102,18 @@ func (t *Target) listAll(ctx context.Context) (containerList, error) {
 	return list, err
 }
 
-// read returns how many older lines were left out, if that is known.
-func (t *Target) read(ctx context.Context, r logRequest, take lineFunc) (skipped int64, err error) {
+func (t *Target) read(ctx context.Context, r logRequest, take lineFunc) error {
 	switch {
 	case t.Dir != "":
-		return 0, t.readFile(r, take)
+		return t.readFile(r, take)
 	case ArchiveOf(t.Hub) != nil:
 		return t.readArchive(ctx, r, take)
 	case t.Hub.Client() == nil:
-		return 0, watchers.ErrNoKube
+		return watchers.ErrNoKube
 	case r.unscheduled: // the API server would return an empty log
-		return 0, errNotStarted
+		return errNotStarted
 	default:
-		return 0, t.readKubelet(ctx, r, take)
+		return t.readKubelet(ctx, r, take)
 	}
 }
 
@@ -153,21 +152,21 @@ func (t *Target) readFile(r logRequest, take lineFunc) error {
 	}
 }
 
-func (t *Target) readArchive(ctx context.Context, r logRequest, take lineFunc) (skipped int64, err error) {
+func (t *Target) readArchive(ctx context.Context, r logRequest, take lineFunc) error {
 	log := savedLog{line: Line{Namespace: r.namespace, Pod: r.pod, Container: r.name}, previous: r.previous}
 	log.secrets.Known = t.Pods.Masker
 	if err := log.open(ctx, ArchiveOf(t.Hub), r.tail, r.since); err != nil {
-		return 0, err
+		return err
 	}
 	defer log.body.Close()
 
 	for {
 		err := log.advance()
 		if errors.Is(err, io.EOF) {
-			return log.skipped, nil
+			return nil
 		}
 		if err != nil || !take(&log.line) {
-			return log.skipped, err
+			return err
 		}
 	}
 }

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/cmd/fathom/app"
 	"fathom/views"
 	"fathom/watchers"
 )
@@ -78,6 +80,36 @@ func TestTenantGetsTheFaultsOfTheirNamespaceAmongAll(t *testing.T) {
 
 			if !strings.Contains(out.String(), want) || !p.State().Partial {
 				t.Errorf("got %+v with\n%swant a partial list with %q", p.State(), &out, want)
+			}
+		})
+	}
+}
+
+// Rows of one namespace must not pass for those of two.
+func TestEveryViewFailsIfANamedNamespaceIsForbidden(t *testing.T) {
+	for _, view := range app.Views() {
+		isOfNamespaces := view.Needs&views.Objects != 0 && !view.Object && !view.Rest && withoutCase[view.Name] == ""
+		if !isOfNamespaces {
+			continue
+		}
+
+		inWorld(t, "", "", func(ctx context.Context, t *testing.T, env *views.Env) {
+			c := readYAML[viewCase](t, "testdata/views/"+view.Name+".yaml")
+			command, _, _ := strings.Cut(strings.TrimSuffix(c.Command, " -A"), " -n ")
+
+			switch {
+			case slices.Contains([]string{"mesh", "reach", "timeline"}, view.Name):
+				command = view.Name
+			case command == c.Command: // it takes no namespace
+				return
+			}
+
+			for _, selection := range []string{"data,shop", "shop"} {
+				env.Hub = watchers.NewHubOf(env.Group, tenantOrigin{world.objects.Clone(), "data"}, watchers.Options{})
+				p := viewCase{Command: command + " -n " + selection}.open(ctx, t, env)
+				if err := views.Print(ctx, p, views.TableFormat, io.Discard); err == nil && p.Ref().Namespace == selection {
+					t.Errorf("%s -n %s succeeds with %+v", command, selection, p.State())
+				}
 			}
 		})
 	}

@@ -85,11 +85,8 @@ func (p *logsPane) scanFor(o PrintOptions) *podlogs.Scan {
 		scan.Runs = podlogs.PreviousRun
 	}
 
-	switch {
-	case o.Tail != nil:
+	if o.Tail != nil {
 		scan.Tail = *o.Tail
-	case p.isSaved() && o.Since.IsZero(): // scripts rely on this default
-		scan.Tail, scan.SharedTail = tailLines, true
 	}
 
 	return scan
@@ -119,6 +116,9 @@ func (p *logsPane) printOnce(ctx context.Context, o PrintOptions, out *recordWri
 	}
 
 	if covered.Pods == 0 && len(failures) == 0 {
+		if err := p.checkOwnerExists(ctx, scan.Targets); err != nil {
+			return err
+		}
 		warnings = append(warnings, p.whyUnfollowed())
 	}
 	if advice := p.filterAdvice(); covered.Matches == 0 && advice != "" {
@@ -130,15 +130,16 @@ func (p *logsPane) printOnce(ctx context.Context, o PrintOptions, out *recordWri
 	if covered.Undated && !o.Since.IsZero() {
 		warnings = append(warnings, "--since does not apply to logs without timestamps")
 	}
-	if scan.SharedTail && covered.Skipped > 0 {
-		warnings = append(warnings, "tail only, "+figure.Plural(int(covered.Skipped), "older line")+" omitted: --tail=-1 prints all")
-	}
 	if !o.Since.IsZero() && covered.LastStart.Sub(o.Since) > time.Minute && o.Tail == nil {
 		warnings = append(warnings, "a container has no lines before "+figure.Clock(covered.LastStart)+
 			": it was silent or not running, or its log was rotated")
 	}
 	if sorter.blocks > 1 && covered.Read > 1 {
 		warnings = append(warnings, "too many lines to merge by time at once; those of each container are in order")
+	}
+
+	if len(covered.Forbidden) > 0 {
+		failures = append(failures, "forbidden in namespace "+figure.Some(covered.Forbidden, 3))
 	}
 
 	var err error
@@ -156,6 +157,27 @@ func (p *logsPane) printOnce(ctx context.Context, o PrintOptions, out *recordWri
 	for _, warning := range warnings {
 		o.Warn(warning)
 	}
+	return err
+}
+
+// checkOwnerExists tells a misspelled name from a workload without pods. One of several clusters is enough.
+func (p *logsPane) checkOwnerExists(ctx context.Context, targets []podlogs.Target) (err error) {
+	owner := p.Opened.Object
+	if p.single() || owner.Name == "" {
+		return nil
+	}
+
+	for _, target := range targets {
+		if target.Hub == nil {
+			continue
+		}
+
+		_, err = target.Hub.Object(ctx, owner.GVR, owner.Namespace, owner.Name)
+		if err == nil || errors.Is(err, coverage.ErrNotCollected) {
+			return nil
+		}
+	}
+
 	return err
 }
 

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
 	"fathom/internal/run"
 	"fathom/internal/stall"
 	"fathom/ui/text"
@@ -36,6 +38,9 @@ func (p *logsPane) printFollowing(ctx context.Context, o PrintOptions, out *reco
 		if err := p.newScan().Targets[0].Check(ctx); err != nil {
 			return errors.New(watchers.Explain(err))
 		}
+	}
+	if err := p.checkOwnerExists(ctx, p.newScan().Targets); apierrors.IsNotFound(err) {
+		return err
 	}
 	defer stall.Hold(ctx)() // a silent log is no stalled read
 

@@ -87,6 +87,10 @@ func newDeleted(env *views.Env, r pane.Ref) (_ pane.Pane, err error) {
 			found, err := env.History().Deletions(ctx, r.Namespace)
 			p.found.Store(found)
 
+			if why := found.WhyNoPast(); env.Printing && err == nil && why != nil { // print does not stay to see new ones
+				return nil, nil, views.Final(why.Error())
+			}
+
 			all := found.All
 			named(ctx, env, all)
 			p.foldable.Store(countRoutine(all))

@@ -1,2 +1,3 @@
 command: find cart -n store
 identity: [kind, name]
+needs: [pods]
