@@ -41,6 +41,16 @@ func NamedBeyond(selection string, readable coverage.Readable) []string {
 	return slices.DeleteFunc(Named(selection), func(name string) bool { return slices.Contains(readable.Names(), name) })
 }
 
+// FailIfNamedIsForbidden is for the gaps of an answer about all kinds. Every role that may read a namespace may list its pods, so
+// without them a namespace that was asked for has not been read.
+func FailIfNamedIsForbidden(selection string, gaps []coverage.Gap) {
+	for i, gap := range gaps {
+		if gap.Resource == "pods" && gap.Level == coverage.Forbidden && len(Named(selection)) > 0 {
+			gaps[i].Level = coverage.Failed
+		}
+	}
+}
+
 // OneOf returns the first namespace that a selection names, or "" if there is none.
 func OneOf(selection string) string {
 	for _, name := range Named(selection) {

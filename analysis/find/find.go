@@ -128,13 +128,8 @@ func (s *Search) Progress() scan.Progress {
 		if gap.Level == coverage.Forbidden && s.Namespace == "" {
 			progress.Gaps[i].Why += "; use -n NAMESPACE to search one namespace"
 		}
-
-		// Every role that may read a namespace may list its pods, so a namespace that was asked for has not been searched.
-		isOfNamed := len(watchers.Named(s.Namespace)) > 0 && gap.Resource == "pods"
-		if isOfNamed && gap.Level == coverage.Forbidden {
-			progress.Gaps[i].Level = coverage.Failed
-		}
 	}
+	watchers.FailIfNamedIsForbidden(s.Namespace, progress.Gaps)
 
 	if s.cut.Load() {
 		why := fmt.Sprintf("more than %d matches: use a longer name or -n NAMESPACE", maxHits)

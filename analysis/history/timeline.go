@@ -10,6 +10,7 @@ import (
 
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
+	"fathom/watchers"
 	"fathom/watchers/kinds"
 	"fathom/watchers/stored"
 )
@@ -151,6 +152,10 @@ func (t *Tracker) assembleIfChanged() *Timeline {
 	t.dirty = false
 	timeline, entries := t.found.snapshot()
 	t.mu.Unlock()
+
+	if t.query.Object.Name == "" {
+		watchers.FailIfNamedIsForbidden(t.query.Namespace, timeline.Gaps)
+	}
 
 	timeline.arrange(entries, t.query.Since)
 	return timeline

@@ -1,6 +1,7 @@
 command: timeline shop
 identity: [object, type]
 claims: [change]
+needs: [pods]
 weaker:
   deployments.apps: # the steps of a creation, without its row
     - Deployment/checkout/pods 3 pods created
