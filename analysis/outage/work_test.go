@@ -24,6 +24,15 @@ func TestWorkingNodeIsVerified(t *testing.T) {
 	}
 }
 
+func TestAnUnreadBacklogIsNoAllClear(t *testing.T) {
+	e := recorded(t, "working")
+	e.Work.Unread = map[string]string{host.ControllerManager: "there are more than 5,000 Jobs"}
+
+	if r := Explain(e); r.Verified() || len(r.Causes) > 0 {
+		t.Errorf("%+v", r.Parts)
+	}
+}
+
 func TestErrorsAndNewerFilesOnlyExplain(t *testing.T) {
 	e := recorded(t, "working")
 	keepLogging(e, host.ControllerManager, `"Failed to watch" err="Unauthorized"`)
