@@ -36,6 +36,9 @@ func (a *attempt) lasted() time.Duration { return a.Finished.Sub(a.Created) }
 
 func (a *attempt) outOfMemory() bool { return a.Reason == "OOMKilled" }
 
+// mayBeLost is true of a long run with the exit code that CRI-O and Docker give to a container which is gone when they start.
+func (a *attempt) mayBeLost() bool { return a.ExitCode == 255 && a.lasted() > settles }
+
 // killed reports whether the run was ended from outside. Its log then does not say why.
 func (a *attempt) killed() bool {
 	switch {
@@ -126,7 +129,7 @@ func (r *Report) lastAttempt(component string) *attempt {
 	}
 	last := attemptOf(pod.Containers[i], r.Logs[component])
 
-	if pod.Stopped && last.killed() { // it went down with its sandbox, as in a reboot
+	if pod.Stopped && (last.killed() || last.mayBeLost()) { // it went down with its sandbox, as in a reboot
 		return nil
 	}
 

@@ -114,6 +114,25 @@ func TestExitBeforeARebootIsNoCause(t *testing.T) {
 	mustNotSay(t, e, DataDamaged)
 }
 
+// CRI-O and Docker have no reason of their own for a container that a reboot has ended.
+func TestExitCode255InAStoppedSandbox(t *testing.T) {
+	for ran, isCause := range map[time.Duration]bool{time.Second: true, time.Hour: false} {
+		e := recorded(t, "wal-damaged")
+		pod := e.StaticPod(host.Etcd)
+		pod.Stopped = true
+
+		for i := range pod.Containers {
+			run := &pod.Containers[i]
+			run.ExitCode, run.Reason = 255, "Error"
+			run.Finished = run.Created.Add(ran)
+		}
+
+		if got := said(Explain(e)); strings.Contains(got, DataDamaged) != isCause {
+			t.Errorf("after a run of %s:\n%s", ran, got)
+		}
+	}
+}
+
 func TestSandboxErrorBeforeTheRuntimeRestartedIsNoCause(t *testing.T) {
 	e := recorded(t, "cgroup-driver")
 	e.At = e.At.Add(5 * time.Second)

@@ -60,7 +60,7 @@ func podStatus(o *corev1.Pod) podColumns {
 	return st
 }
 
-func (st *podColumns) count(cs *corev1.ContainerStatus) {
+func (st *podColumns) count(o *corev1.Pod, cs *corev1.ContainerStatus) {
 	st.restarts += cs.RestartCount
 	t := cs.LastTerminationState.Terminated
 	if t == nil {
@@ -72,30 +72,27 @@ func (st *podColumns) count(cs *corev1.ContainerStatus) {
 	if done := cs.State.Terminated; done != nil && done.ExitCode == 0 { // such as an init container that has succeeded after all
 		return
 	}
-	if loops(cs) && st.crashed.Before(t.FinishedAt.Time) {
+	if loops(o, cs) && st.crashed.Before(t.FinishedAt.Time) {
 		st.crashed = t.FinishedAt.Time
 	}
-	if st.worst == nil || cmp.Or(cmp.Compare(unrest(cs), unrest(st.worst)), t.FinishedAt.Compare(st.worst.LastTerminationState.Terminated.FinishedAt.Time)) > 0 {
+	if st.worst == nil || cmp.Or(cmp.Compare(unrest(o, cs), unrest(o, st.worst)), t.FinishedAt.Compare(st.worst.LastTerminationState.Terminated.FinishedAt.Time)) > 0 {
 		st.worst = cs
 	}
 }
 
 // loops reports whether a container was restarted more than once, and its last run was short and failed.
-func loops(cs *corev1.ContainerStatus) bool {
-	last := cs.LastTerminationState.Terminated
-	wasRebooted := last != nil && last.Reason == "Unknown" // the runtime has lost the container
-
-	return cs.RestartCount > 1 && crashedSoon(last) && !wasRebooted
+func loops(o *corev1.Pod, cs *corev1.ContainerStatus) bool {
+	return cs.RestartCount > 1 && crashedSoon(cs.LastTerminationState.Terminated) && !wasRebooted(o, cs)
 }
 
 // unrest orders containers that were restarted by how much they say about their pod.
-func unrest(cs *corev1.ContainerStatus) int {
+func unrest(o *corev1.Pod, cs *corev1.ContainerStatus) int {
 	switch {
 	case cs.State.Waiting != nil && cs.State.Waiting.Reason == StatusCrashLoop:
 		return 3
-	case loops(cs) && !cs.Ready:
+	case loops(o, cs) && !cs.Ready:
 		return 2
-	case loops(cs):
+	case loops(o, cs):
 		return 1
 	}
 	return 0
@@ -133,7 +130,7 @@ func messageTail(message string) string {
 func initStatus(o *corev1.Pod, st *podColumns) (initializing bool, sidecars podColumns) {
 	for i := range o.Status.InitContainerStatuses {
 		cs := &o.Status.InitContainerStatuses[i]
-		st.count(cs)
+		st.count(o, cs)
 		sidecar := false
 		for j := range o.Spec.InitContainers {
 			if c := &o.Spec.InitContainers[j]; c.Name == cs.Name {
@@ -141,7 +138,7 @@ func initStatus(o *corev1.Pod, st *podColumns) (initializing bool, sidecars podC
 			}
 		}
 		if sidecar {
-			sidecars.count(cs)
+			sidecars.count(o, cs)
 		}
 		switch t, w := cs.State.Terminated, cs.State.Waiting; {
 		case t != nil && t.ExitCode == 0:
@@ -167,7 +164,7 @@ func mainStatus(o *corev1.Pod, st *podColumns) {
 	running, failure := false, ""
 	for i := len(o.Status.ContainerStatuses) - 1; i >= 0; i-- {
 		cs := &o.Status.ContainerStatuses[i]
-		st.count(cs)
+		st.count(o, cs)
 		switch {
 		case cs.State.Waiting != nil && cs.State.Waiting.Reason != "":
 			st.reason = cs.State.Waiting.Reason

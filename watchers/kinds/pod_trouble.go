@@ -209,13 +209,13 @@ func loopWindow(o *corev1.Pod, cs *corev1.ContainerStatus) time.Duration {
 	last := cs.LastTerminationState.Terminated
 
 	switch {
+	case wasRebooted(o, cs):
+		return 0
 	case last.Reason == "OOMKilled" && cs.RestartCount >= loopKills:
 		return loopMemory
 	case cs.RestartCount >= loopKills && cs.RestartCount < loopRestarts && mayBeProbeKill(o, cs):
 		return 2 * runTime(last)
 	case cs.RestartCount < loopRestarts:
-		return 0
-	case last.Reason == "Unknown": // the node was rebooted
 		return 0
 	case last.ExitCode == 0 && ContainerNamed(&o.Spec, cs.Name).LivenessProbe == nil: // a worker that recycles itself
 		return 0
