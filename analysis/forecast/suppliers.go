@@ -86,19 +86,23 @@ func (s *suppliers) of(ctx context.Context, name kinds.ObjectName) string {
 	// A new Secret may be an empty one that a program fills.
 	isAwaited := !existed && (!exists || name.Kind == "Secret")
 
+	writes := func(o *unstructured.Unstructured) bool {
+		return makesSecret(o, name) && (exists || !refs.OnlyMerges(o))
+	}
+
 	for _, o := range s.unread {
 		if o.GetKind() == name.Kind && o.GetNamespace() == name.Namespace && o.GetName() == name.Name {
 			return "its unread manifest"
 		}
 	}
 	for _, o := range slices.Concat(s.changed, s.unread) {
-		if isBeside(o, name) && (makesSecret(o, name) || isAwaited && mayCreate(o, name)) {
+		if isBeside(o, name) && (writes(o) || isAwaited && mayCreate(o, name)) {
 			return describeSupplier(o)
 		}
 	}
 	for _, hook := range s.hooks {
 		o := hook.Object
-		if isItself := o.GetKind() == name.Kind && o.GetName() == name.Name; isItself || makesSecret(o, name) || isAwaited && mayCreate(o, name) {
+		if isItself := o.GetKind() == name.Kind && o.GetName() == name.Name; isItself || writes(o) || isAwaited && mayCreate(o, name) {
 			return "the hook " + called(o)
 		}
 	}
@@ -106,7 +110,7 @@ func (s *suppliers) of(ctx context.Context, name kinds.ObjectName) string {
 	if exists || name.Kind != "Secret" {
 		return ""
 	}
-	if maker, _, _ := refs.FindMaker(ctx, s.after, name); maker != nil {
+	if maker, _, _ := refs.FindMaker(ctx, s.after, name); maker != nil && !refs.OnlyMerges(maker) {
 		return called(maker)
 	}
 	return ""

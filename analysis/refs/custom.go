@@ -200,8 +200,25 @@ var products = map[string]product{
 // IsMaker reports whether each object of a kind creates a Secret.
 func IsMaker(kind schema.GroupKind) bool { return products[kind.String()].kind != "" }
 
-// ProductOf returns the Secret that a custom resource creates, or the zero name.
+// creationPolicy returns "" for anything but an ExternalSecret that sets one.
+func creationPolicy(o *unstructured.Unstructured) string {
+	if o.GetKind() != "ExternalSecret" {
+		return ""
+	}
+
+	return watchers.TextAt(o.Object, "spec", "target", "creationPolicy")
+}
+
+// OnlyMerges reports whether a custom resource adds keys to its product, which something else has to create.
+func OnlyMerges(o *unstructured.Unstructured) bool { return creationPolicy(o) == "Merge" }
+
+// ProductOf returns the Secret that a custom resource writes, or the zero name. It also creates it, unless it [OnlyMerges].
 func ProductOf(o *unstructured.Unstructured) kinds.ObjectName {
+	written := cmp.Or(watchers.TextAt(o.Object, "spec", "target", "manifest", "kind"), "Secret") // an ExternalSecret can write any kind
+	if creationPolicy(o) == "None" || written != "Secret" {
+		return kinds.ObjectName{}
+	}
+
 	if p, ok := products[o.GroupVersionKind().GroupKind().String()]; ok {
 		return kinds.ObjectName{Kind: p.kind, Namespace: o.GetNamespace(), Name: cmp.Or(watchers.TextAt(o.Object, p.field...), o.GetName())}
 	}
@@ -214,8 +231,9 @@ func ProductOf(o *unstructured.Unstructured) kinds.ObjectName {
 	return kinds.ObjectName{Kind: "Secret", Namespace: cmp.Or(secret["namespace"], o.GetNamespace()), Name: secret["name"]}
 }
 
-// FindMaker returns the custom resource that should create a Secret, or nil. The gap has a level if there may be one all the same.
-func FindMaker(ctx context.Context, r watchers.Reader, name kinds.ObjectName) (_ *unstructured.Unstructured, _ kinds.Resource, gap coverage.Gap) {
+// FindMaker returns the custom resource that should create a Secret, or else one that [OnlyMerges] into it, or nil. The gap has a
+// level if there may be one all the same.
+func FindMaker(ctx context.Context, r watchers.Reader, name kinds.ObjectName) (maker *unstructured.Unstructured, of kinds.Resource, gap coverage.Gap) {
 	served, err := r.Resources(ctx)
 	if err != nil {
 		return nil, kinds.Resource{}, watchers.GapOf("API resources", err)
@@ -227,15 +245,21 @@ func FindMaker(ctx context.Context, r watchers.Reader, name kinds.ObjectName) (_
 		}
 
 		makers, read := watchers.ListObjects(ctx, r, watchers.Query{GVR: resource.GVR(), Namespace: name.Namespace})
-		if i := slices.IndexFunc(makers, func(o *unstructured.Unstructured) bool { return ProductOf(o) == name }); i >= 0 {
-			return makers[i], kinds.Discovered(resource), coverage.Gap{}
+		for _, o := range makers {
+			switch {
+			case ProductOf(o) != name:
+			case !OnlyMerges(o):
+				return o, kinds.Discovered(resource), coverage.Gap{}
+			case maker == nil:
+				maker, of = o, kinds.Discovered(resource)
+			}
 		}
 		if read.Level() >= coverage.Forbidden {
 			gap = watchers.GapOf(read.Resource, read.Err)
 		}
 	}
 
-	return nil, kinds.Resource{}, gap
+	return maker, of, gap
 }
 
 // namedObject matches "HelmChart 'flux-system/web'", "Deployment/shop/web", "batch/Job/migrate" and "BackupStorageLocation default".

@@ -41,8 +41,9 @@ type scanned struct {
 	object *refs.Object // nil if it is watched
 	state  string
 
-	needs   []refs.Link
-	product id
+	needs      []refs.Link
+	product    id
+	onlyMerges bool // it does not create its product
 }
 
 // first are the kinds that are in most trees.
@@ -146,6 +147,7 @@ func (o *others) take(of kinds.Resource, obj watchers.Object) scanned {
 		x.state = "Terminating"
 	}
 	x.needs, x.product = refs.LinksOf(u, o.Served()), refs.ProductOf(u)
+	x.onlyMerges = refs.OnlyMerges(u)
 	object := refs.ObjectOf(of, u, o.Namespace)
 	if of.GVR.GroupResource() == o.asked || hasPod || len(object.Owners) > 0 || isConfig(x.name) || !scheme.Scheme.IsGroupRegistered(of.GVR.Group) {
 		x.object = object

@@ -52,8 +52,13 @@ func (g *graph) addCustom(x scanned) {
 	}
 
 	if x.product.Name != "" {
-		g.needs[x.product] = append(g.needs[x.product], link{to: x.name, how: "creates it"})
-		g.neededBy[x.name] = append(g.neededBy[x.name], link{to: x.product, how: "created by it", isUser: true})
+		active, passive := "creates it", "created by it"
+		if x.onlyMerges {
+			active, passive = "merges keys into it", "gets keys from it"
+		}
+
+		g.needs[x.product] = append(g.needs[x.product], link{to: x.name, how: active})
+		g.neededBy[x.name] = append(g.neededBy[x.name], link{to: x.product, how: passive, isUser: true})
 	}
 }
 

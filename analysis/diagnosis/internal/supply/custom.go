@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/analysis/diagnosis/internal/rules"
+	"fathom/analysis/needs"
 	"fathom/analysis/refs"
 	"fathom/analysis/status"
 	"fathom/cluster"
@@ -53,13 +54,32 @@ func (t *tracer) makerOf(ctx context.Context, secret kinds.ObjectName) Lead {
 		return Lead{}
 	}
 
-	lead, name := t.at(ctx, of, maker), of.NameOf(maker)
+	name, verb := of.NameOf(maker), " creates "
+	if refs.OnlyMerges(maker) {
+		verb = " merges keys into "
+
+		if t.isAbsent(ctx, secret) {
+			return Lead{Why: called(name) + " has creationPolicy Merge, so it does not create " + called(secret) + "."}
+		}
+	}
+
+	lead := t.at(ctx, of, maker)
 	if _, hasStatus := maker.Object["status"]; !hasStatus && !rules.StatusesRemoved(t.hub) && t.hasWaited(maker.GetCreationTimestamp().Time) {
 		lead = Lead{Root: name, Short: called(name) + " has no status", Why: "It has no status, so no controller has processed it."}
 	}
 
-	lead.Why = strings.TrimSpace(called(name) + " creates " + called(secret) + ". " + lead.Why)
+	lead.Why = strings.TrimSpace(called(name) + verb + called(secret) + ". " + lead.Why)
 	return lead
+}
+
+// isAbsent reads only metadata.
+func (t *tracer) isAbsent(ctx context.Context, secret kinds.ObjectName) bool {
+	exists := false
+
+	query := watchers.Query{GVR: needs.ResourceOf(secret.Kind), Namespace: secret.Namespace, Fields: "metadata.name=" + secret.Name}
+	read := t.hub.List(coverage.Untracked(ctx), query, watchers.AsMetas(func(m *kinds.Meta) { exists = exists || m.Name == secret.Name }))
+
+	return !exists && read.Conclusive()
 }
 
 // behind looks at what an object needs, and then at what it owns. message is what it says itself.

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
@@ -93,11 +94,23 @@ func needsEviction(pod *corev1.Pod) bool {
 	return !staysOnNode && !hasEnded
 }
 
-func (t *tracer) whyNotEvicted(ctx context.Context, pod *corev1.Pod) (lead Lead) {
-	const doNotDisrupt = karpenter + "/do-not-disrupt"
+const doNotDisrupt = karpenter + "/do-not-disrupt"
 
+// forbidsDisruption follows Karpenter: the annotation is "true", or a duration that counts from the pod's start.
+func forbidsDisruption(pod *corev1.Pod, now time.Time) bool {
+	value := pod.Annotations[doNotDisrupt]
+
+	duration, err := time.ParseDuration(value)
+	if err != nil || duration <= 0 {
+		return value == "true"
+	}
+
+	return pod.Status.StartTime == nil || now.Sub(pod.Status.StartTime.Time) < duration
+}
+
+func (t *tracer) whyNotEvicted(ctx context.Context, pod *corev1.Pod) (lead Lead) {
 	name, full := rules.PodResource.NameOf(pod), pod.Namespace+"/"+pod.Name
-	if pod.Annotations[doNotDisrupt] == "true" {
+	if forbidsDisruption(pod, t.hub.Now()) {
 		return Lead{Root: name, Short: "pod " + full + " has " + doNotDisrupt, Why: "Pod " + full + " is not evicted, because it has the annotation " + doNotDisrupt + "."}
 	}
 

@@ -68,7 +68,10 @@ func startStatuses(s *rules.Facts, of kinds.Resource) rules.Pass {
 }
 
 func linksOf(o *unstructured.Unstructured, message string, served []cluster.Resource) rules.Links {
-	links := rules.Links{Product: refs.ProductOf(o)}
+	var links rules.Links
+	if !refs.OnlyMerges(o) { // whether it is to blame depends on whether the Secret exists, which package supply reads
+		links.Product = refs.ProductOf(o)
+	}
 
 	if owners := o.GetOwnerReferences(); len(owners) > 0 {
 		links.Owner = kinds.NameIn(o.GetNamespace(), owners[0].APIVersion, owners[0].Kind, owners[0].Name)
