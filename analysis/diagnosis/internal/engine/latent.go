@@ -69,11 +69,12 @@ func (v *Verdicts) latentFault(id kinds.ObjectName) *rules.Fault {
 
 // refusedJob says why a CronJob's latest Job was not created.
 func (v *Verdicts) refusedJob(id kinds.ObjectName, cronJob feed.Row) *rules.Reason {
-	event := v.judge.LatestEvent(id, "FailedCreate")
-	if id.Kind != rules.CronJobResource.Kind || event == nil || !rules.IsAbout(event, cronJob) || rules.IsGap(v.judge.Missing(id.Namespace, kinds.Jobs())) {
+	series, isRefused := v.judge.SeriesAbout(id, cronJob, "FailedCreate")
+	if id.Kind != rules.CronJobResource.Kind || !isRefused || rules.IsGap(v.judge.Missing(id.Namespace, kinds.Jobs())) {
 		return nil
 	}
 
+	event := series.Latest
 	for job := range v.judge.Runs[id] {
 		if !job.Created.Before(event.Last) {
 			return nil
@@ -81,15 +82,15 @@ func (v *Verdicts) refusedJob(id kinds.ObjectName, cronJob feed.Row) *rules.Reas
 	}
 
 	_, said, exceeded := strings.Cut(event.Message, "exceeded quota: ")
-	if !exceeded && rules.IsCurrentWarning(event, v.Now) {
-		return &rules.Reason{Cause: "job refused", Since: event.First, Why: "The next Job cannot be created: " + rules.WithPeriod(event.Message)}
+	if !exceeded && series.IsCurrent(v.Now) {
+		return &rules.Reason{Cause: "job refused", Since: series.First, Why: "The next Job cannot be created: " + rules.WithPeriod(event.Message)}
 	}
 	if !exceeded {
 		return nil
 	}
 
 	quota, numbers, _ := strings.Cut(said, ", ")
-	return &rules.Reason{Cause: "quota", Since: event.First, Culprit: rules.CoreObject("ResourceQuota", id.Namespace, quota),
+	return &rules.Reason{Cause: "quota", Since: series.First, Culprit: rules.CoreObject("ResourceQuota", id.Namespace, quota),
 		Why: "ResourceQuota " + quota + " is blocking the next Job (" + numbers + ")."}
 }
 

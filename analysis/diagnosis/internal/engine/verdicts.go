@@ -48,9 +48,10 @@ func (j *judge) Verdicts(now time.Time, scanned map[string]scan.Result[rules.Sca
 		}
 
 		for _, s := range r.Found.Suspects {
-			events := rules.SinceSuccess(j.EventsAbout(s.Of.NameOf(s), s))
+			events := j.EventsAbout(s.Of.NameOf(s), s)
 			if len(events) > 0 {
 				j.NoteEvents(s.Of.NameOf(s), &v.Clock)
+				v.NoteRetries(events)
 			}
 
 			why := s.ReasonAt(events, j.EventCoverage(s.Namespace), now)

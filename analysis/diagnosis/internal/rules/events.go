@@ -13,28 +13,16 @@ import (
 // eventKey tells the events of one object apart. All are kept, because the latest often hides the cause.
 func eventKey(e *kinds.EventRow) string { return e.Reason + "/" + e.ID() }
 
-// LatestEvent returns nil if an object has none with a reason.
-func (j *Index) LatestEvent(id kinds.ObjectName, reason string) (latest *kinds.EventRow) {
-	for _, e := range j.events[id] {
-		if e.Reason == reason && (latest == nil || LatestFirst(e, latest) < 0) {
-			latest = e
-		}
+// SeriesAbout returns the latest series with a reason, if an object has one.
+func (j *Index) SeriesAbout(name kinds.ObjectName, row feed.Row, reason string) (Series, bool) {
+	events := j.EventsAbout(name, row)
+
+	i := slices.IndexFunc(events, func(e *kinds.EventRow) bool { return e.Reason == reason })
+	if i < 0 {
+		return Series{}, false
 	}
 
-	return latest
-}
-
-// FirstSign returns when the unbroken series of events with the latest one's reason began. events have the latest first.
-func FirstSign(events []*kinds.EventRow, latest *kinds.EventRow) time.Time {
-	first := latest.First
-
-	for _, e := range events {
-		if e.Reason == latest.Reason && first.Sub(e.Last) <= RepeatedWithin {
-			first = Earlier(first, e.First)
-		}
-	}
-
-	return first
+	return SeriesOf(events, events[i]), true
 }
 
 // LatestFirst orders events.
@@ -45,9 +33,9 @@ func LatestFirst(a, b *kinds.EventRow) int {
 // NoteEvents has the moments at which the events about an object stop being current.
 func (j *Index) NoteEvents(id kinds.ObjectName, clock *Clock) {
 	for _, e := range j.events[id] {
-		clock.RerunAt(e.Last.Add(RepeatedWithin), e.Last.Add(retriedWithin), nextRetry(e))
-		if AnnouncesNode(e) { // it is overdue
-			clock.RerunAt(e.First.Add(RepeatedWithin))
+		clock.RerunAt(e.Last.Add(RepeatedWithin), e.Last.Add(retriedWithin))
+		if offersNode(e) { // it is overdue
+			clock.RerunAt(e.First.Add(ProvisionTime))
 		}
 	}
 }
@@ -57,23 +45,7 @@ func ExplainsFaults(e *kinds.EventRow) bool {
 	return e.Type == "Warning" || e.Reason == "Killing" && strings.Contains(e.Message, " probe")
 }
 
-// AnnouncesNode is true if Cluster Autoscaler or Karpenter is adding a node for a pod.
-func AnnouncesNode(e *kinds.EventRow) bool {
-	return e.About.Kind == PodResource.Kind && (e.Reason == "TriggeredScaleUp" || e.Reason == "Nominated")
-}
-
-// KarpenterRefusal begins the message that tells Karpenter's FailedScheduling from the scheduler's.
-const KarpenterRefusal = "Failed to schedule pod, "
-
-// RefusesNode is true if one of them adds none, or has failed to.
-func RefusesNode(e *kinds.EventRow) bool {
-	isOfKarpenter := e.Reason == "FailedScheduling" && strings.HasPrefix(e.Message, KarpenterRefusal)
-	isRefusal := isOfKarpenter || e.Reason == "NotTriggerScaleUp" || e.Reason == "FailedScaleUp"
-
-	return isRefusal && e.About.Kind == PodResource.Kind
-}
-
-// EventsAbout returns the latest first.
+// EventsAbout returns those that are [Unresolved], the latest first.
 func (j *Index) EventsAbout(name kinds.ObjectName, row feed.Row) (events []*kinds.EventRow) {
 	for _, e := range j.events[name] {
 		if IsAbout(e, row) {
@@ -82,7 +54,7 @@ func (j *Index) EventsAbout(name kinds.ObjectName, row feed.Row) (events []*kind
 	}
 
 	slices.SortFunc(events, LatestFirst)
-	return events
+	return Unresolved(events)
 }
 
 // IsAbout reports whether an event is about an object, and not about an earlier one of the same name.
@@ -91,26 +63,6 @@ func IsAbout(e *kinds.EventRow, r feed.Row) bool {
 		return true // see [watchers.PodRow.EventUID]
 	}
 	return e.ObjectUID == "" || e.ObjectUID == r.ID()
-}
-
-const RepeatedWithin = 15 * time.Minute
-
-// retriedWithin is for add-ons: the backoff of controller-runtime grows to 1,000 seconds.
-const retriedWithin = 20 * time.Minute
-
-// isRetried reports whether a controller may still be in the backoff after a repeated warning. Each pause is about as long as
-// all before it together.
-func isRetried(e *kinds.EventRow, now time.Time) bool {
-	return e.Type == "Warning" && e.Count > 1 && now.Before(nextRetry(e))
-}
-
-func nextRetry(e *kinds.EventRow) time.Time {
-	return e.Last.Add(min(e.Last.Sub(e.First)+Patience, retriedWithin))
-}
-
-// IsCurrentWarning reports whether a controller keeps reporting a problem. A single event may be of a race that has passed.
-func IsCurrentWarning(e *kinds.EventRow, now time.Time) bool {
-	return e.Type == "Warning" && e.Count > 1 && now.Sub(e.Last) <= RepeatedWithin
 }
 
 // interpretedReasons are those that a rule reads. If that has not named the event, it is of a step that has since succeeded,
@@ -122,9 +74,9 @@ var interpretedReasons = []string{
 
 // CurrentWarning returns the event to quote where no rule has an answer, or nil. events are sorted, the latest first.
 func CurrentWarning(events []*kinds.EventRow, now time.Time) *kinds.EventRow {
-	for _, e := range events {
-		if IsCurrentWarning(e, now) && !slices.Contains(interpretedReasons, e.Reason) {
-			return e
+	for _, series := range warningSeries(events) {
+		if series.IsCurrent(now) && !slices.Contains(interpretedReasons, series.Latest.Reason) {
+			return series.Latest
 		}
 	}
 
@@ -146,20 +98,6 @@ func (w Warning) Sentence() string {
 	return w.Source + ": " + WithPeriod(w.Message)
 }
 
-// ReportsSuccess is true of the events by which the controllers of load balancers withdraw their warnings.
-func ReportsSuccess(e *kinds.EventRow) bool {
-	return slices.Contains([]string{"EnsuredLoadBalancer", "SuccessfullyReconciled", "IPChanged"}, e.Reason)
-}
-
-// SinceSuccess drops the events from before the last success. events have the latest first.
-func SinceSuccess(events []*kinds.EventRow) []*kinds.EventRow {
-	if i := slices.IndexFunc(events, ReportsSuccess); i >= 0 {
-		return events[:i]
-	}
-
-	return events
-}
-
 // FurtherWarning returns the latest warning of this fault, unless the reason has it. events have the latest first.
 func FurtherWarning(events []*kinds.EventRow, why Reason, now time.Time) Warning {
 	const beforeStatus = 5 * time.Second // a controller records the event, and then writes the status
@@ -169,7 +107,7 @@ func FurtherWarning(events []*kinds.EventRow, why Reason, now time.Time) Warning
 		began = now.Add(-retriedWithin)
 	}
 
-	for _, e := range SinceSuccess(events) {
+	for _, e := range Unresolved(events) {
 		switch {
 		case e.Type != "Warning" || e.Last.Before(began):
 		case strings.Contains(why.Why, strings.TrimRight(e.Message, ". ")): // earlier ones are of earlier attempts

@@ -28,6 +28,8 @@ type Index struct {
 	PodNamespaces sets.Set[string] // in which pods were seen; nil unless only some namespaces could be read
 	podsElsewhere coverage.Gap
 
+	replicas map[replicaKey]replicas // computed on demand, and forgotten at each change
+
 	Capacity        capacity
 	statusesRemoved bool // see [Index.LacksStatus]
 	IgnoresEvents   bool // nobody has asked for them
@@ -40,11 +42,14 @@ func NewIndex(h *watchers.Hub) *Index {
 		Owners: map[kinds.ObjectName]feed.Row{}, Runs: kinds.Groups[*kinds.JobRow]{},
 		Nodes: map[kinds.ObjectName]*kinds.NodeRow{}, Namespaces: map[kinds.ObjectName]*kinds.NamespaceRow{},
 		Unread: map[schema.GroupVersionResource]Unread{}, Capacity: newCapacity(), statusesRemoved: StatusesRemoved(h),
+		replicas: map[replicaKey]replicas{},
 	}
 }
 
 // Insert ignores nil, and the rows that no rule needs.
 func (j *Index) Insert(row feed.Row) {
+	clear(j.replicas)
+
 	switch r := row.(type) {
 	case *kinds.PodRow:
 		if j.PodNamespaces != nil {
@@ -73,7 +78,7 @@ func (j *Index) Insert(row feed.Row) {
 }
 
 func (j *Index) insertEvent(e *kinds.EventRow) {
-	if !ExplainsFaults(e) && !AnnouncesNode(e) && !RefusesNode(e) && !ReportsSuccess(e) {
+	if !ExplainsFaults(e) && !offersNode(e) && !refusesNode(e) && !reportsSuccess(e) {
 		return
 	}
 
@@ -85,6 +90,8 @@ func (j *Index) insertEvent(e *kinds.EventRow) {
 
 // Remove undoes [Index.Insert].
 func (j *Index) Remove(row feed.Row) {
+	clear(j.replicas)
+
 	switch r := row.(type) {
 	case *kinds.PodRow:
 		if j.Capacity.watched.remove(r); Suspicious(r) {

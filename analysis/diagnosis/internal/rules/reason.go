@@ -30,8 +30,7 @@ type Reason struct {
 
 	Further     []Reason // of the same object
 	share       string   // who has it: "2 of 3 pods"
-	ScaleUp     string   // the last message of an autoscaler on a pending pod
-	NodeClaim   string   // the last that Karpenter has announced for it
+	ScaleUp     *ScaleUp // the answer of an autoscaler to a pending pod, or nil
 	AwaitsNode  bool     // that is adding one, and is not overdue
 	ProbeOutput string   // of a command
 	Silent      string   // who does not say why. An event may, see addEvent.

@@ -35,7 +35,7 @@ type Suspect struct {
 	MissedPod    *kinds.PodRow   // the pod that a Service with a wrong selector is meant for
 	Began        time.Time       // shown instead of saw.Since, from which the grace still counts
 	Starting     []*kinds.PodRow // those of a Service without a ready pod that are in their first start
-	Unscheduled  *kinds.PodRow   // one of such a Service that has no node
+	Unscheduled  []*kinds.PodRow // those of such a Service that have no node
 	Links        Links
 	Finalizers   []string // of an object that is being deleted
 }
@@ -49,21 +49,20 @@ func (s *Suspect) ReasonAt(events []*kinds.EventRow, read coverage.Level, now ti
 	if s.Grace == Forever || now.Sub(f.Since) < s.Grace || !s.Until.IsZero() && !now.Before(s.Until) {
 		return nil
 	}
-	if s.WarnedOf != nil {
-		events = slices.DeleteFunc(slices.Clone(events), func(e *kinds.EventRow) bool {
-			return !isRetried(e, now) || !slices.Contains(s.WarnedOf, e.Reason)
-		})
-	}
 
 	var latest *kinds.EventRow
-	if len(events) > 0 {
+	if s.WarnedOf == nil && len(events) > 0 {
 		latest = events[0]
+	}
+	for _, series := range warningSeries(events) {
+		if slices.Contains(s.WarnedOf, series.Latest.Reason) && series.isRetried(now) {
+			latest = series.Latest
+			f.Since, f.Culprit = series.First, blamedIngress(latest.Message)
+			break
+		}
 	}
 	if latest == nil && s.OnlyIfWarned {
 		return nil
-	}
-	if s.WarnedOf != nil {
-		f.Since, f.Culprit = latest.First, blamedIngress(latest.Message)
 	}
 
 	if latest == nil && read == coverage.Complete && refs.IsCustom(s.Of.GVR.Group) { // as in its list, which reads no events

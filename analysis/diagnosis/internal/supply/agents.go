@@ -83,7 +83,7 @@ func (t *tracer) devicePlugin(ctx context.Context, f *rules.Fault) Lead {
 	}
 
 	lacks := "No node offers " + match[1]
-	if f.Reason.ScaleUp != "" && !hintsAtDevice(likeliest) { // its node pool may be scaled to 0
+	if f.Reason.ScaleUp != nil && !hintsAtDevice(likeliest) { // its node pool may be scaled to 0
 		return Lead{Why: lacks + "."}
 	}
 

@@ -32,11 +32,12 @@ const karpenter = "karpenter.sh"
 
 // nodeClaim asks why the machine that Karpenter has announced has not joined.
 func (t *tracer) nodeClaim(ctx context.Context, f *rules.Fault) Lead {
-	if f.Reason.NodeClaim == "" {
+	scaleUp := f.Reason.ScaleUp
+	if scaleUp == nil || scaleUp.NodeClaim == "" {
 		return Lead{}
 	}
 
-	name := kinds.ObjectName{Group: karpenter, Kind: "NodeClaim", Name: f.Reason.NodeClaim}
+	name := kinds.ObjectName{Group: karpenter, Kind: "NodeClaim", Name: scaleUp.NodeClaim}
 	if of, isServed := watchers.ResourceNamed(ctx, t.hub, name); isServed {
 		if found := t.hub.Get(ctx, of.GVR, "", name.Name); found.Found() {
 			return t.at(ctx, of, found.Object)
@@ -100,17 +101,6 @@ func quantityAt(o *unstructured.Unstructured, path ...string) (resource.Quantity
 	return quantity, err == nil
 }
 
-// failedScaleUp looks behind Cluster Autoscaler's backoff. It reports the cloud's error only on its ConfigMap.
-func (t *tracer) failedScaleUp(ctx context.Context, f *rules.Fault) Lead {
-	isAnnounced := strings.Contains(f.Reason.ScaleUp, "triggered scale-up") && f.Reason.Outlook != rules.Waiting
-	if !isAnnounced && !strings.Contains(f.Reason.ScaleUp, "in backoff") {
-		return Lead{}
-	}
-
-	status := rules.CoreObject("ConfigMap", "kube-system", "cluster-autoscaler-status")
-	return t.lastWarning(ctx, status, "ScaleUpFailed", "FailedToScaleUpGroup", "ScaleUpTimedOut")
-}
-
 func (t *tracer) lastWarning(ctx context.Context, about kinds.ObjectName, reasons ...string) Lead {
 	events, _ := t.hub.EventsAbout(ctx, about.Kind, about.Namespace, about.Name, "") // without them, it says less
 	events = slices.DeleteFunc(events, func(e *kinds.EventRow) bool { return !slices.Contains(reasons, e.Reason) })
@@ -118,9 +108,12 @@ func (t *tracer) lastWarning(ctx context.Context, about kinds.ObjectName, reason
 		return Lead{}
 	}
 
-	latest := slices.MinFunc(events, rules.LatestFirst)
+	return noNewNode(slices.MinFunc(events, rules.LatestFirst))
+}
+
+func noNewNode(e *kinds.EventRow) Lead {
 	return Lead{
-		Short: "no new node: " + strings.TrimSuffix(strings.TrimPrefix(latest.Message, called(about)+" event: "), "."),
-		Why:   "Event " + latest.Reason + " of " + called(about) + ": " + rules.WithPeriod(latest.Message),
+		Short: "no new node: " + strings.TrimSuffix(strings.TrimPrefix(e.Message, called(e.About)+" event: "), "."),
+		Why:   "Event " + e.Reason + " of " + called(e.About) + ": " + rules.WithPeriod(e.Message),
 	}
 }

@@ -18,8 +18,7 @@ import (
 	"fathom/watchers/kinds"
 )
 
-// syncFailures are the reasons with which the cloud controller manager, and the controllers of AWS and GKE, give up on a change.
-var syncFailures = []string{"SyncLoadBalancerFailed", "UpdateLoadBalancerFailed", "FailedBuildModel", "FailedDeployModel", "Sync", "Translate"}
+var syncFailures = rules.LoadBalancerFailures()
 
 // failingToSync suspects an object whose load balancer has an address. Its status then shows no failure of a later change.
 func failingToSync(of kinds.Resource, row feed.Row, otherwise finding.Verdict, now time.Time) *rules.Suspect {

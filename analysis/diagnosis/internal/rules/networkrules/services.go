@@ -38,7 +38,7 @@ type backend struct {
 	samples     []*kinds.PodRow    // a ready pod for each set of declared ports
 	serving     []*kinds.PodRow    // a ready pod of each of the first workloads
 	starting    []*kinds.PodRow
-	unscheduled *kinds.PodRow
+	unscheduled []*kinds.PodRow
 	since       time.Time // when the last of its pods stopped being ready
 }
 
@@ -283,9 +283,8 @@ func unanswered(services []*kinds.ServiceRow, ingresses []*kinds.IngressRow, pod
 			if !p.FirstStart.IsZero() {
 				b.starting = append(b.starting, p)
 			}
-			isFirst := b.unscheduled == nil || p.Name < b.unscheduled.Name
-			if p.Unscheduled != "" && isFirst {
-				b.unscheduled = p
+			if p.Unscheduled != "" {
+				b.unscheduled = append(b.unscheduled, p)
 			}
 			if at := cmp.Or(p.Since, p.Created); at.After(b.since) {
 				b.since = at

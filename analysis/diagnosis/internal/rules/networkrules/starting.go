@@ -1,7 +1,9 @@
 package networkrules
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"fathom/analysis/diagnosis/internal/rules"
@@ -27,7 +29,7 @@ func sharePatience(ctx context.Context, s *rules.Facts, services []*rules.Suspec
 			}
 		}
 
-		if p := x.Unscheduled; p != nil && rules.CameWith(p, x.Created) && awaitsNode(ctx, s, p) {
+		if awaitsNode(ctx, s, x) {
 			until = s.Now.Add(time.Minute) // then its events are read again
 		}
 
@@ -41,14 +43,15 @@ func sharePatience(ctx context.Context, s *rules.Facts, services []*rules.Suspec
 	}
 }
 
-// awaitsNode sends a request only while an autoscaler can still be in time.
-func awaitsNode(ctx context.Context, s *rules.Facts, p *kinds.PodRow) bool {
-	if s.Now.Sub(p.Created) >= podrules.ProvisionTime+rules.Patience {
+// awaitsNode is for a Service's first pods. It sends requests only while an autoscaler can still be in time.
+func awaitsNode(ctx context.Context, s *rules.Facts, service *rules.Suspect) bool {
+	pods := slices.SortedFunc(slices.Values(service.Unscheduled), func(a, b *kinds.PodRow) int { return cmp.Compare(a.Name, b.Name) })
+	if len(pods) == 0 || !rules.CameWith(pods[0], service.Created) {
 		return false
 	}
 
-	events, _ := s.Hub.EventsAbout(coverage.Untracked(ctx), rules.PodResource.Kind, p.Namespace, p.Name, p.UID) // or none is known to come
-	return podrules.AwaitsNode(events, s.Now)
+	isInTime := s.Now.Sub(pods[0].Created) < rules.ProvisionTime+rules.Patience
+	return isInTime && podrules.AwaitsNode(coverage.Untracked(ctx), s.Hub, pods, s.Now)
 }
 
 // progressDeadlines has the Deployments of the namespaces that were read.

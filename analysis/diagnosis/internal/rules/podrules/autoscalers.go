@@ -1,6 +1,7 @@
 package podrules
 
 import (
+	"context"
 	"regexp"
 	"slices"
 	"strings"
@@ -8,55 +9,52 @@ import (
 
 	"fathom/analysis/diagnosis/internal/rules"
 	"fathom/internal/figure"
+	"fathom/watchers"
+	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
 
-// ProvisionTime is 15 minutes, the default of Cluster Autoscaler's --max-node-provision-time.
-const ProvisionTime = rules.RepeatedWithin
+// AwaitsNode reads whether an autoscaler is adding a node for the first of some unscheduled pods, and is not overdue.
+func AwaitsNode(ctx context.Context, hub *watchers.Hub, pods []*kinds.PodRow, now time.Time) bool {
+	first := pods[0]
+	events, _ := hub.EventsAbout(ctx, rules.PodResource.Kind, first.Namespace, first.Name, first.UID) // or none is known to come
 
-// scaleUp returns the latest event in which an autoscaler says whether it adds a node for a pod, or nil.
-func (events podEvents) scaleUp(now time.Time) *kinds.EventRow {
-	i := slices.IndexFunc(events, func(e *kinds.EventRow) bool { return rules.AnnouncesNode(e) || rules.RefusesNode(e) })
-	if i < 0 || now.Sub(events[i].Last) >= rules.RepeatedWithin {
-		return nil
+	one := rules.NewOne(hub, rules.NewIndex(hub), first)
+	one.Add(feed.AsRows(pods)...)
+	one.Add(feed.AsRows(events)...)
+
+	if one.Index.ScaleUpFor(first, now) == nil {
+		readScaleUps(ctx, one)
+	}
+	if scaleUp := one.Index.ScaleUpFor(first, now); scaleUp != nil {
+		readNode(ctx, one, scaleUp.Node)
 	}
 
-	// A backoff only points to the failure before it.
-	failure := slices.IndexFunc(events, func(e *kinds.EventRow) bool { return e.Reason == "FailedScaleUp" })
-	if failure >= 0 && strings.Contains(events[i].Message, "in backoff") {
-		return events[failure]
-	}
-
-	return events[i]
-}
-
-// AwaitsNode reports whether an autoscaler is adding a node for a pod, and is not overdue. events have the latest first.
-func AwaitsNode(events []*kinds.EventRow, now time.Time) bool {
-	return withScaleUp(&rules.Reason{}, events, now).AwaitsNode
+	return withScaleUp(&rules.Reason{}, one.Index, first, now).AwaitsNode
 }
 
 // withScaleUp adds to the reason of a pending pod whether a node is coming.
-func withScaleUp(why *rules.Reason, events podEvents, now time.Time) *rules.Reason {
-	latest := events.scaleUp(now)
-	if latest == nil {
+func withScaleUp(why *rules.Reason, j *rules.Index, p *kinds.PodRow, now time.Time) *rules.Reason {
+	scaleUp := j.ScaleUpFor(p, now)
+	if scaleUp == nil {
 		return why
 	}
 
-	why.ScaleUp = latest.Message
-	if nomination := events.latest("Nominated", "nodeclaim/"); nomination != nil && now.Sub(nomination.Last) < ProvisionTime {
-		why.NodeClaim, _, _ = strings.Cut(rules.After(nomination.Message, "nodeclaim/"), ",")
-	}
+	why.ScaleUp = scaleUp
 
-	switch since := rules.FirstSign(events, latest); {
-	case rules.RefusesNode(latest) && why.Cause == rules.NoNodeFits:
-		said := strings.TrimPrefix(strings.TrimPrefix(latest.Message, "pod didn't trigger scale-up: "), rules.KarpenterRefusal)
-		said = withoutOtherPools(said)
+	switch {
+	case scaleUp.IsRefused && why.Cause != rules.NoNodeFits: // no node gives it a volume
+	case scaleUp.IsRefused && scaleUp.Refusal == "":
+		why.Why += " The autoscaler adds no node, and names no node group that it has considered."
+	case scaleUp.IsRefused:
+		said := withoutOtherPools(scaleUp.Refusal)
 		why.Short = summarizeRefusal(why.Short, said)
 		why.Why += " The autoscaler adds no node: " + rules.WithPeriod(said)
-	case rules.RefusesNode(latest): // no node gives it a volume
-	case now.Sub(since) >= ProvisionTime:
+	case j.NominatesOldNode(scaleUp):
+		why.Why += " Karpenter adds no node, because it expects the pod to fit node " + scaleUp.Node + "."
+	case now.Sub(scaleUp.Since) >= rules.ProvisionTime:
 		why.Short += "; the new node is overdue"
-		why.Why += " An autoscaler has announced a node more than " + figure.Age(ProvisionTime) + " ago, and none that fits has joined."
+		why.Why += " An autoscaler has announced a node more than " + figure.Age(rules.ProvisionTime) + " ago, and none that fits has joined."
 	default:
 		why.Outlook, why.AwaitsNode, why.Short = rules.Waiting, true, "waiting for a new node"
 		why.Why += " An autoscaler is adding a node."

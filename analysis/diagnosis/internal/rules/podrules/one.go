@@ -6,6 +6,7 @@ import (
 
 	"fathom/analysis/diagnosis/internal/rules"
 	"fathom/analysis/schedule"
+	"fathom/internal/coverage"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
@@ -19,6 +20,10 @@ func ReadExplanations(ctx context.Context, one *rules.One, currentFault func() *
 		readNode(ctx, one, one.Pods[i].Node)
 	}
 
+	if pod, isPod := one.Row.(*kinds.PodRow); isPod && one.Index.ScaleUpFor(pod, one.Facts.Now) == nil {
+		readPendingReplicas(ctx, one, pod)
+	}
+
 	// Events tell which pods have the same fault, and whether a slow start has an error.
 	startsSlowly := func(p *kinds.PodRow) bool { return p != one.Row && StartsSlowly(p, one.Facts.Now) }
 	if len(one.Pods) > 1 && currentFault() != nil || slices.ContainsFunc(one.Pods, startsSlowly) {
@@ -27,6 +32,7 @@ func ReadExplanations(ctx context.Context, one *rules.One, currentFault func() *
 		if slices.ContainsFunc(one.Pods, func(p *kinds.PodRow) bool { return p.Restarts > 0 }) {
 			readEvents(ctx, one, "reason=Killing")
 		}
+		readScaleUps(ctx, one)
 	}
 
 	fault := currentFault()
@@ -41,6 +47,9 @@ func ReadExplanations(ctx context.Context, one *rules.One, currentFault func() *
 		}
 
 		readNode(ctx, one, pod.Node)
+		if scaleUp := fault.Reason.ScaleUp; scaleUp != nil {
+			readNode(ctx, one, scaleUp.Node)
+		}
 		if fault.Cause == rules.NoNodeFits || schedule.HasSeveralReasons(pod.Unscheduled) {
 			one.Index.ReadCapacity(ctx, one.Facts.Hub, pod)
 		}
@@ -52,6 +61,34 @@ func ReadExplanations(ctx context.Context, one *rules.One, currentFault func() *
 
 	readEvents(ctx, one, "type=Warning,involvedObject.kind=PersistentVolumeClaim")
 	return []kinds.Resource{{GVR: rules.Claims.WithVersion("v1"), Kind: "PersistentVolumeClaim", Namespaced: true}}
+}
+
+// readPendingReplicas is for a pod that may share their scale-up.
+func readPendingReplicas(ctx context.Context, one *rules.One, pod *kinds.PodRow) {
+	if pod.Unscheduled == "" || pod.BelongsTo().Kind == rules.PodResource.Kind {
+		return
+	}
+
+	query := watchers.Query{GVR: kinds.Pods(), Namespace: pod.Namespace, Fields: "status.phase=Pending", FirstPage: true}
+	pending, _ := watchers.ListRows[*kinds.PodRow](coverage.Untracked(ctx), one.Facts.Hub, query) // without them, it says less
+
+	for _, other := range pending {
+		if other.Unscheduled != "" && other.BelongsTo() == pod.BelongsTo() && other.Name != pod.Name {
+			one.Add(other)
+		}
+	}
+}
+
+// readScaleUps reads the autoscalers' Normal events if several pods have no node.
+func readScaleUps(ctx context.Context, one *rules.One) {
+	unscheduled := slices.DeleteFunc(slices.Clone(one.Pods), func(p *kinds.PodRow) bool { return p.Unscheduled == "" })
+	if len(unscheduled) < 2 {
+		return
+	}
+
+	for _, reason := range []string{"Nominated", "TriggeredScaleUp", "NotTriggerScaleUp"} {
+		readEvents(ctx, one, "reason="+reason)
+	}
 }
 
 func readEvents(ctx context.Context, one *rules.One, fields string) {

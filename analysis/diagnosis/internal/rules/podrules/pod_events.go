@@ -35,7 +35,7 @@ func (events podEvents) latest(reason, text string) *kinds.EventRow {
 
 // dated gives a reason the time of the first event like the latest. Each retry is a new event if its message has a path or an ID.
 func (events podEvents) dated(why *rules.Reason, latest *kinds.EventRow) *rules.Reason {
-	why.Since = rules.FirstSign(events, latest)
+	why.Since = rules.SeriesOf(events, latest).First
 	return why
 }
 

@@ -159,7 +159,7 @@ func explainPod(j *rules.Index, p *kinds.PodRow, events podEvents, now time.Time
 		status == "PreCreateHookError", status == "PreStartHookError":
 		return notStarted(p, p.Failing, p.Message)
 	case p.Class == kinds.PodPending:
-		return withScaleUp(unscheduled(j, p), events, now)
+		return withScaleUp(unscheduled(j, p), j, p, now)
 	case p.Class == kinds.PodStarting:
 		return starting(p, events, now)
 	case p.Class == kinds.PodNotReady && p.InSlowLoop(now) && p.Failing == p.Container:

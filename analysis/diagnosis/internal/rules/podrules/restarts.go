@@ -63,7 +63,7 @@ func (events podEvents) firstBackOff() time.Time {
 		return time.Time{}
 	}
 
-	return rules.FirstSign(restarts, latest)
+	return rules.SeriesOf(restarts, latest).First
 }
 
 // hasAlwaysCrashed reports whether a pod's restarts leave no room for a healthy run. The kubelet waits five minutes at

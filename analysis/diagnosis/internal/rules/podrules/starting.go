@@ -82,7 +82,7 @@ func starting(p *kinds.PodRow, events podEvents, now time.Time) *rules.Reason {
 			return withMemoryLimit(p, all.dated(failedSandbox(p, sandbox), sandbox))
 		case network != nil && (mount == nil || strings.HasSuffix(mount.Message, "not registered")):
 			return &rules.Reason{Cause: "network", Short: "NetworkNotReady on " + p.Node, Culprit: rules.NodeNamed(p.Node),
-				Why: "Node " + p.Node + " reports NetworkNotReady: " + rules.WithPeriod(rules.After(network.Message, "message:")), Since: network.First}
+				Why: "Node " + p.Node + " reports NetworkNotReady: " + rules.WithPeriod(rules.After(network.Message, "message:")), Since: rules.SeriesOf(all, network).First}
 		case mount != nil:
 			return withMemoryLimit(p, all.dated(failedMount(mount), mount))
 		}

@@ -65,9 +65,9 @@ func jobFault(j *rules.Index, id kinds.ObjectName, job *kinds.JobRow, now time.T
 		why := groups[0].And(rules.Reason{Why: "The Job is retrying after " + failures + "."})
 		return because(groups[0], why, finding.Warning)
 	}
-	if e := notCreated(j, id, job); e != nil && job.Active == 0 {
-		f := refusal(job.Namespace, e.Message)
-		f.Since = e.First
+	if series, ok := notCreated(j, id, job); ok && job.Active == 0 {
+		f := refusal(job.Namespace, series.Latest.Message)
+		f.Since = series.First
 		return rules.FaultOfRow(job, rules.JobResource, finding.Critical, f)
 	}
 	return nil

@@ -17,45 +17,45 @@ import (
 func refusedPods(j *rules.Index, id kinds.ObjectName, w *kinds.WorkloadRow) *rules.Reason {
 	said := w.Problem
 	var since time.Time
-	told := notCreated(j, id, w)
-	if told != nil {
-		said, since = told.Message, rules.FirstSign(j.EventsAbout(id, w), told)
+	told, isTold := notCreated(j, id, w)
+	if isTold {
+		said, since = told.Latest.Message, told.First
 	}
 	i := strings.Index(said, "forbidden: ")
 	if i < 0 && !strings.Contains(said, "denied the request") && !strings.Contains(said, "failed calling webhook") {
-		if told == nil {
+		if !isTold {
 			return nil
 		}
 		return &rules.Reason{Cause: "pods refused", Why: "New pods cannot be created: " + rules.WithPeriod(said), Since: since}
 	}
 	f := refusal(w.Namespace, said)
-	if f.Since = since; told == nil && w.Kind == "Deployment" {
+	if f.Since = since; !isTold && w.Kind == "Deployment" {
 		f.Since = refusedSince(j, w)
 	}
 	return f
 }
 
-// notCreated returns the event that new pods of a workload are not accepted, unless one was created since, or it is about an earlier workload
+// notCreated returns the events that new pods of a workload are not accepted, unless one was created since, or they are about an earlier workload
 // of the same name.
-func notCreated(j *rules.Index, id kinds.ObjectName, owner feed.Row) *kinds.EventRow {
-	e := j.LatestEvent(id, "FailedCreate")
-	if e == nil || !rules.IsAbout(e, owner) {
-		return nil
+func notCreated(j *rules.Index, id kinds.ObjectName, owner feed.Row) (rules.Series, bool) {
+	series, ok := j.SeriesAbout(id, owner, "FailedCreate")
+	if !ok {
+		return series, false
 	}
 	for _, p := range j.PodsOf(id) {
-		if p.Created.After(e.Last) {
-			return nil
+		if p.Created.After(series.Latest.Last) {
+			return series, false
 		}
 	}
-	return e
+	return series, true
 }
 
 // refusedSince returns since when a ReplicaSet of a Deployment cannot create pods, or zero.
 func refusedSince(j *rules.Index, w *kinds.WorkloadRow) (since time.Time) {
 	for id, r := range j.Owners {
 		if set, ok := r.(*kinds.WorkloadRow); ok && set.Owner == w.ObjectName() {
-			if e := notCreated(j, id, set); e != nil {
-				since = rules.Earlier(since, rules.FirstSign(j.EventsAbout(id, set), e))
+			if series, ok := notCreated(j, id, set); ok {
+				since = rules.Earlier(since, series.First)
 			}
 		}
 	}
