@@ -144,7 +144,6 @@ func readAbout(ctx context.Context, env *views.Env, o pane.Object) (about, error
 		masked.Message = a.secrets.Learned(e.Message)
 		a.events[i] = &masked
 	}
-	a.events = once(a.events)
 	if failed != nil {
 		a.silent = whyNot(failed, "list events", o.Namespace)
 	}
@@ -161,6 +160,7 @@ func readAbout(ctx context.Context, env *views.Env, o pane.Object) (about, error
 			return strings.Contains(a.verdict.Why, strings.TrimSuffix(cmp.Or(rest, s), "."))
 		})
 	}
+	a.events = once(a.events) // after the diagnosis, which needs the times of all
 	return a, err
 }
 
