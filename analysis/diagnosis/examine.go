@@ -18,6 +18,7 @@ import (
 	"fathom/analysis/diagnosis/internal/rules"
 	"fathom/analysis/diagnosis/internal/supply"
 	"fathom/analysis/history"
+	"fathom/analysis/needs"
 	"fathom/analysis/network"
 	"fathom/analysis/refs"
 	"fathom/internal/coverage"
@@ -346,7 +347,11 @@ func (r *round) findSuspects(ctx context.Context, f *Fault, x *examination) []*h
 		failure.Events, _ = r.Hub.EventsAbout(ctx, f.Of.Kind, f.Namespace, f.Name, f.UID) // they date scaling and rollbacks
 	}
 
+	isLacking := r.lacksCulprit(ctx, f)
 	changes := slices.DeleteFunc(history.Suspects(ctx, r.Hub, r.Source, failure), func(change *history.Change) bool {
+		if isLacking && change.Object.ObjectName == f.ObjectName() && change.KeepsNeedOf(f.Culprit) {
+			return true
+		}
 		return !slices.Contains(failure.Dependencies, change.Object.ObjectName) && !touches(change, f)
 	})
 	named := slices.Clone(changes[:min(len(changes), 1)])
@@ -359,6 +364,21 @@ func (r *round) findSuspects(ctx context.Context, f *Fault, x *examination) []*h
 	}
 
 	return named
+}
+
+// lacksCulprit reports whether the pods cannot start because an object, or a key of it, does not exist. A PVC that exists may
+// only be in the way of a new pod, because an old one has it attached.
+func (r *round) lacksCulprit(ctx context.Context, f *Fault) bool {
+	switch f.Culprit.Kind {
+	case "ConfigMap", "Secret", "ServiceAccount":
+		return f.Cause == "configuration" || f.Cause == MissingReference
+	case "PersistentVolumeClaim":
+		claim := r.Hub.Get(ctx, needs.ResourceOf(f.Culprit.Kind), f.Culprit.Namespace, f.Culprit.Name)
+		isTerminating := claim.Found() && claim.Object.GetDeletionTimestamp() != nil
+		return claim.Absent() || isTerminating
+	default:
+		return false
+	}
 }
 
 // touches reports whether a change can have reached what fails.

@@ -9,8 +9,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/analysis/helm"
+	"fathom/analysis/needs"
 	"fathom/analysis/refs"
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
@@ -59,6 +61,39 @@ func Suspects(ctx context.Context, reader watchers.Reader, chooser *stored.Choos
 
 	slices.Reverse(suspects)
 	return suspects
+}
+
+// KeepsNeedOf reports whether the change is a rollout whose previous pod template needed an object in the same way. If the
+// object is missing, such a rollout has only brought that to light, and a rollback cannot help.
+func (e *Change) KeepsNeedOf(object kinds.ObjectName) bool {
+	if e.Type != Rollout {
+		return false
+	}
+
+	before, after := needsOf(e.Before, object), needsOf(e.After, object)
+	return after.Len() > 0 && before.IsSuperset(after)
+}
+
+// needsOf returns the keys that a version of a workload needs of an object, and "" for the object itself.
+func needsOf(version []byte, object kinds.ObjectName) sets.Set[string] {
+	workload := decodeOrNil(version)
+	if workload == nil {
+		return nil
+	}
+
+	spec := refs.PodSpec(workload)
+	if spec == nil {
+		return nil
+	}
+
+	keys := sets.New[string]()
+	for _, need := range slices.Concat(needs.OfPod(object.Namespace, *spec), needs.SecretKeys(object.Namespace, spec)) {
+		if need.Object == object {
+			keys.Insert(need.Key)
+		}
+	}
+
+	return keys
 }
 
 // failureSource infers changes from the present state of what a failing workload depends on.

@@ -65,6 +65,11 @@ func OfPod(namespace string, spec corev1.PodSpec) (all []Need) {
 	return append(all, requiredKeys("ConfigMap", namespace, &spec)...)
 }
 
+// SecretKeys returns the keys of Secrets that a pod needs. [OfPod] leaves them out, because only a Secret's data can confirm them.
+func SecretKeys(namespace string, spec *corev1.PodSpec) []Need {
+	return requiredKeys("Secret", namespace, spec)
+}
+
 // isSecretsStore reports whether mounting a volume may create Secrets, which are deleted with the last such pod.
 func isSecretsStore(v corev1.Volume) bool {
 	return v.CSI != nil && v.CSI.Driver == "secrets-store.csi.k8s.io"
