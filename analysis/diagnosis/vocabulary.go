@@ -50,6 +50,9 @@ const (
 // StopsTraffic is [networkrules.StopsTraffic].
 func StopsTraffic(c Check) bool { return networkrules.StopsTraffic(c) }
 
+// Misdirects is [networkrules.Misdirects].
+func Misdirects(cause string) bool { return networkrules.Misdirects(cause) }
+
 // AlmostFull is from how many percent on a volume has a fault.
 const AlmostFull = storagerules.AlmostFull
 

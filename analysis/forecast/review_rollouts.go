@@ -117,5 +117,5 @@ func regressionOf(f Finding, since time.Time) diagnosis.Regression {
 		reason.Why += " This began with the last rollout of " + f.Changed.Kind + " " + f.Changed.Name + "."
 	}
 
-	return diagnosis.Regression{Workload: f.Changed, Object: f.Object, Reason: reason, Affects: f.Affects}
+	return diagnosis.Regression{Workload: f.Changed, Object: f.Object, Reason: reason, Affects: f.Affects, Severity: f.Severity, IsUnknown: f.IsUnknown()}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"fathom/internal/coverage"
+	"fathom/internal/finding"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
@@ -17,4 +18,7 @@ type Regression struct {
 	Workload, Object kinds.ObjectName
 	Reason           Reason
 	Affects          []kinds.ObjectName
+	// Severity and IsUnknown are those of the forecast's finding.
+	Severity  finding.Severity
+	IsUnknown bool
 }
