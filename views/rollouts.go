@@ -107,8 +107,8 @@ func (s *RolloutState) Outcome() (string, theme.Style) {
 		return "", theme.Warn
 	case s.End == nil:
 		return "", theme.Info
-	case s.End.Outcome == rollout.Failed:
-		return string(s.End.Outcome), theme.Bad
+	case s.End.Outcome == rollout.Failed, s.End.IsHarmful():
+		return s.End.Ending(), theme.Bad
 	case s.End.Outcome != rollout.Complete:
 		return string(s.End.Outcome), theme.Warn
 	case len(s.End.Warnings) > 0:
@@ -211,15 +211,15 @@ func (r *Rollout) announce(ctx context.Context, step rollout.Step) tea.Cmd {
 		return tea.Batch(toast, r.awaitNews(ctx))
 	}
 
-	return tea.Batch(toast, r.env.notify(subject+": "+string(step.Outcome)))
+	return tea.Batch(toast, r.env.notify(subject+": "+step.Ending()))
 }
 
-// toastOfStep is bad only for a rollout that has failed.
+// toastOfStep is bad only for a rollout that has failed, or has broken something.
 func toastOfStep(subject string, step rollout.Step) pane.ToastMsg {
 	switch {
 	case step.Type != rollout.End:
 		return pane.ToastMsg{Text: safe.String(subject + " is held up: " + step.Summary), Style: theme.Warn}
-	case step.Outcome == rollout.Failed:
+	case step.Outcome == rollout.Failed, step.IsHarmful():
 		return pane.ToastMsg{Text: safe.String(subject + " " + step.Text()), Bad: true}
 	case step.Outcome != rollout.Complete:
 		return pane.ToastMsg{Text: safe.String(subject + " " + step.Text()), Style: theme.Warn}

@@ -5,8 +5,14 @@ import (
 	"time"
 
 	"fathom/analysis/rollout"
+	"fathom/internal/finding"
 	"fathom/theme"
+	"fathom/watchers/kinds"
 )
+
+func portWarning(severity finding.Severity) []rollout.Concern {
+	return []rollout.Concern{{Object: kinds.ObjectName{Kind: "Service", Name: "web"}, Why: "a port.", Bearing: rollout.Caused, Severity: severity}}
+}
 
 func TestOutcomeStaysUntilItHasBeenSeen(t *testing.T) {
 	earlier := time.Now().Add(-time.Minute)
@@ -19,7 +25,8 @@ func TestOutcomeStaysUntilItHasBeenSeen(t *testing.T) {
 		{nil, "2/3 new", false, false},
 		{&rollout.Step{Outcome: rollout.Complete, Time: time.Now().Add(time.Minute)}, "complete", false, true},
 		{&rollout.Step{Outcome: rollout.Complete, Time: earlier}, "complete", true, true},
-		{&rollout.Step{Outcome: rollout.Complete, Time: earlier, Warnings: []string{"a port"}}, "complete, 1 warning", false, true},
+		{&rollout.Step{Outcome: rollout.Complete, Time: earlier, Warnings: portWarning(finding.Info)}, "complete, 1 warning", false, true},
+		{&rollout.Step{Outcome: rollout.Complete, Time: earlier, Warnings: portWarning(finding.Warning)}, "caused a fault", false, true},
 		{&rollout.Step{Outcome: rollout.Failed, Time: earlier}, "failed", false, true},
 	} {
 		r := &Rollout{}
@@ -37,7 +44,7 @@ func TestOutcomeStaysUntilItHasBeenSeen(t *testing.T) {
 	}
 }
 
-func TestOnlyAFailedRolloutIsAnnouncedAsBad(t *testing.T) {
+func TestOnlyAFailedOrHarmfulRolloutIsAnnouncedAsBad(t *testing.T) {
 	for _, c := range []struct {
 		step          rollout.Step
 		isBad         bool
@@ -45,7 +52,8 @@ func TestOnlyAFailedRolloutIsAnnouncedAsBad(t *testing.T) {
 		text, warning string
 	}{
 		{rollout.Step{Type: rollout.End, Outcome: rollout.Complete, Message: "ready"}, false, theme.Good, "web complete: ready", ""},
-		{rollout.Step{Type: rollout.End, Outcome: rollout.Complete, Message: "ready", Warnings: []string{"a port."}}, false, theme.Good, "web complete: ready", "warning: a port"},
+		{rollout.Step{Type: rollout.End, Outcome: rollout.Complete, Message: "ready", Warnings: portWarning(finding.Info)}, false, theme.Good, "web complete: ready", "warning: Service web: a port"},
+		{rollout.Step{Type: rollout.End, Outcome: rollout.Complete, Message: "ready", Warnings: portWarning(finding.Warning)}, true, theme.Default, "web caused a fault: ready; warning: Service web: a port", ""},
 		{rollout.Step{Type: rollout.End, Outcome: rollout.Paused, Message: "0/2"}, false, theme.Warn, "web paused: 0/2", ""},
 		{rollout.Step{Type: rollout.Cause, Summary: "no node fits"}, false, theme.Warn, "web is held up: no node fits", ""},
 		{rollout.Step{Type: rollout.End, Outcome: rollout.Failed, Message: "exit 1"}, true, theme.Default, "web failed: exit 1", ""},

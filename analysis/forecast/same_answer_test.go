@@ -46,7 +46,7 @@ func TestFollowAndFaultsSayWhatWasForecast(t *testing.T) {
 			}
 		}
 
-		if end.Outcome == rollout.Complete && (len(end.Warnings) > 0) != (len(applied.Faults) > 0) {
+		if end.Outcome == rollout.Complete && end.IsHarmful() != (len(applied.Faults) > 0) {
 			t.Errorf("%d faults were forecast, and the last line is %q", len(applied.Faults), end.Text())
 		}
 	})

@@ -5,17 +5,16 @@ import (
 	"context"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/analysis/diagnosis"
 	"fathom/analysis/helm"
 	"fathom/analysis/status"
-	"fathom/internal/figure"
+	"fathom/internal/coverage"
 	"fathom/internal/finding"
-	"fathom/internal/mask"
-	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
@@ -31,17 +30,6 @@ type object struct {
 	isServed bool
 }
 
-// isCustomWorkload is true of an Argo Rollout, and of whatever else has a pod template like a Deployment's.
-func isCustomWorkload(manifest *unstructured.Unstructured) bool {
-	hasPods := len(watchers.ObjectsAt(manifest.Object, "spec", "template", "spec", "containers")) > 0
-	borrowsPods := watchers.TextAt(manifest.Object, "spec", "workloadRef", "name") != ""
-
-	isBuiltIn := scheme.Scheme.IsGroupRegistered(manifest.GroupVersionKind().Group)
-	runsPods := hasPods || borrowsPods
-
-	return runsPods && !isBuiltIn
-}
-
 // servedKinds is empty if discovery fails.
 func servedKinds(ctx context.Context, r watchers.Reader) map[schema.GroupKind]kinds.Resource {
 	served := map[schema.GroupKind]kinds.Resource{}
@@ -55,58 +43,57 @@ func servedKinds(ctx context.Context, r watchers.Reader) map[schema.GroupKind]ki
 	return served
 }
 
-// locateObjects leaves out the kinds on which the diagnosis has no verdict.
-func locateObjects(ctx context.Context, r watchers.Reader, manifests []*unstructured.Unstructured, namespace string) (workloads, others []object) {
+// locate returns the objects of some manifests. It asks anew which kinds are served, because the change may have brought CRDs.
+func (b Batch) locate(ctx context.Context, r watchers.Reader, manifests ...*unstructured.Unstructured) (all []object) {
 	if len(manifests) == 0 {
-		return nil, nil
+		return nil
 	}
 
 	served := servedKinds(ctx, r)
 
 	for _, m := range manifests {
 		of, isServed := served[m.GroupVersionKind().GroupKind()]
-		o := object{Target{Of: of, Name: m.GetName()}, isServed}
+		o := object{Target{Of: of, Name: m.GetName(), Masker: b.Masker, manifest: m, release: b.Release}, isServed}
 
 		o.Of.Kind = m.GetKind()
 		if of.Namespaced || !isServed {
-			o.Namespace = cmp.Or(m.GetNamespace(), namespace)
+			o.Namespace = cmp.Or(m.GetNamespace(), b.Namespace)
 		}
-
-		switch isStorage := of == helm.Secrets || of == helm.ConfigMaps; {
-		case isCustomWorkload(m):
-			workloads = append(workloads, o)
-		case !isServed, diagnosis.Judged(of) && !isStorage:
-			others = append(others, o)
-		}
+		all = append(all, o)
 	}
 
-	return workloads, others
+	return all
 }
 
 // judgement is what the diagnosis says of an object now.
 type judgement struct {
 	finding.Verdict
 	fault *diagnosis.Fault
-	live  *unstructured.Unstructured
-	// unjudged says why there is no verdict.
-	unjudged string
+	live  *unstructured.Unstructured // nil without a verdict
+	// unread says why the object was not found. gap has a level unless it is absent.
+	unread   string
+	gap      coverage.Gap
 	isAbsent bool
 }
 
+// judge only looks for an object of a kind on which the diagnosis has no verdict.
 func judge(ctx context.Context, service *diagnosis.Service, o object) (j judgement) {
 	if !o.isServed {
-		return judgement{unjudged: "discovery does not list its kind"}
+		return judgement{unread: "discovery does not list its kind"}
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 
 	hub := service.Hub()
-	switch found := hub.Get(ctx, o.Of.GVR, o.Namespace, o.Name); {
+	switch found := lookUp(ctx, hub, o); {
 	case found.Absent():
-		return judgement{unjudged: "not found", isAbsent: true}
+		return judgement{unread: "not found", isAbsent: true}
 	case found.Unknown():
-		return judgement{unjudged: watchers.GapOf("", found.Err).Why}
+		gap := watchers.GapOf(o.Of.GVR.GroupResource().String(), found.Err)
+		return judgement{unread: "cannot be read: " + gap.Why, gap: gap}
+	case !diagnosis.Judged(o.Of), o.Of.GVR == helm.Secrets.GVR, o.Of.GVR == helm.ConfigMaps.GVR:
+		return judgement{}
 	default:
 		j.live = found.Object
 	}
@@ -116,6 +103,38 @@ func judge(ctx context.Context, service *diagnosis.Service, o object) (j judgeme
 	j.Verdict, j.fault = service.Inspect(ctx, diagnosis.Object{Of: o.Of, Row: row, Whole: j.live, Known: feed.AsRows(events)}, hub.Now())
 
 	return j
+}
+
+// lookUp reads only the metadata of a Secret.
+func lookUp(ctx context.Context, r watchers.Reader, o object) watchers.Lookup {
+	if o.Of.GVR != helm.Secrets.GVR {
+		return r.Get(ctx, o.Of.GVR, o.Namespace, o.Name)
+	}
+
+	found := watchers.Lookup{Err: apierrors.NewNotFound(o.Of.GVR.GroupResource(), o.Name)}
+	query := watchers.Query{GVR: o.Of.GVR, Namespace: o.Namespace, Fields: fields.OneTermEqualSelector("metadata.name", o.Name).String()}
+
+	read := r.List(ctx, query, watchers.AsMetadata(func(meta *unstructured.Unstructured) {
+		if meta.GetName() == o.Name {
+			found = watchers.Lookup{Object: meta}
+		}
+	}))
+	if read.Err != nil {
+		return watchers.Lookup{Err: read.Err}
+	}
+	return found
+}
+
+// describeUnread ends an object that was not found, unless the role view, which most pipelines have, may not read its kind.
+func (o object) describeUnread(j judgement) Step {
+	if j.gap.Level != coverage.Forbidden || !coverage.IsWithheldFromView(o.Of.GVR.GroupResource()) {
+		return o.end(Unknown, j.unread)
+	}
+
+	step := o.step(Warning, j.unread)
+	step.gaps = []coverage.Gap{j.gap}
+
+	return step
 }
 
 // isOlderFault reports whether the object was not written lately, or has had its fault since before that.
@@ -129,90 +148,4 @@ func (j judgement) isOlderFault() bool {
 // hasLasted reports whether a fault is known to have been there for some time since the object was written.
 func (j judgement) hasLasted(d time.Duration) bool {
 	return !j.Since.IsZero() && time.Since(j.Since) >= d && time.Since(status.LastChange(j.live)) >= d
-}
-
-func (j judgement) isPaused() bool {
-	return j.Health == finding.Resting || watchers.TextAt(j.live.Object, "status", "phase") == "Paused"
-}
-
-// followCustomWorkload ends with a step of the type [Warning] if it cannot tell how the rollout ends.
-func followCustomWorkload(ctx context.Context, service *diagnosis.Service, o object, settle time.Duration, report func(Step)) Step {
-	end := func(outcome Outcome, message string) Step {
-		step := o.step(End, o.Masker.Text(message))
-		step.Outcome = outcome
-		return step
-	}
-	warning := func(message string) Step { return o.step(Warning, o.Masker.Text(message)) }
-
-	var last judgement
-	since := time.Now()
-
-	for again := true; again; again = run.Sleep(ctx, inspectEvery, nil) {
-		j := judge(ctx, service, o)
-		if ctx.Err() != nil {
-			break
-		}
-		if j.Health != last.Health || o.isBeingApplied() {
-			since = time.Now()
-		}
-
-		isNews := j.Why != last.Why || !last.Health.IsFault()
-		if j.Health.IsFault() && isNews {
-			report(o.step(Cause, o.Masker.Text(j.Why)))
-		}
-		last = j
-
-		lasted := time.Since(since)
-		hasPersisted := j.Health.IsFault() && j.hasLasted(definiteFor)
-
-		switch {
-		case o.isBeingApplied():
-		case j.Health.IsFault() && j.isOlderFault():
-			return warning(j.Why + " " + notCounted)
-		case j.Health.IsFault() && lasted >= definiteFor, hasPersisted:
-			return end(Failed, j.Why)
-		case j.Health.IsFault(), lasted < settle:
-		case j.unjudged != "":
-			return warning("not judged: " + j.unjudged)
-		case j.isPaused():
-			return warning("not complete: it is paused")
-		case j.Health == finding.Fine:
-			return end(Complete, "healthy for "+figure.Age(settle))
-		case j.Health != finding.Progressing:
-			return warning("not judged: its status does not say how the rollout goes")
-		}
-	}
-
-	return end(TimedOut, cmp.Or(last.Why, "its controller has not finished"))
-}
-
-// judgeOthers looks at each object once, so that none lengthens the wait. A fault that was seen once may pass, and only warns.
-func judgeOthers(ctx context.Context, service *diagnosis.Service, others []object, masker *mask.Exporter) (warnings []Step) {
-	judgements := make([]judgement, len(others))
-	positions := make([]int, len(others))
-	for i := range positions {
-		positions[i] = i
-	}
-
-	run.Each(ctx, service.Hub().Group(), service.Hub().ListsAtOnce(), positions, func(i int) { judgements[i] = judge(ctx, service, others[i]) })
-	if ctx.Err() != nil && len(others) > 0 {
-		text := "not judged: " + noTimeLeft
-		if len(others) > 1 {
-			text = "not judged, like " + figure.Plural(len(others)-1, "other object") + ": " + noTimeLeft
-		}
-		return []Step{others[0].step(Warning, text)}
-	}
-
-	for i, j := range judgements {
-		switch {
-		case j.Health.IsFault():
-			warnings = append(warnings, others[i].step(Warning, masker.Text(j.Why)))
-		case j.unjudged != "":
-			warnings = append(warnings, others[i].step(Warning, masker.Text("not judged: "+j.unjudged)))
-		case j.Health == finding.Unknown && j.Why != "": // without a reason, it has no status to judge
-			warnings = append(warnings, others[i].step(Warning, masker.Text("not judged: "+j.Why)))
-		}
-	}
-
-	return warnings
 }

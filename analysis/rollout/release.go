@@ -3,6 +3,7 @@ package rollout
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -10,9 +11,12 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/analysis/diagnosis"
 	"fathom/analysis/helm"
+	"fathom/internal/coverage"
+	"fathom/internal/finding"
 	"fathom/internal/mask"
 	"fathom/internal/run"
 	"fathom/watchers"
@@ -31,7 +35,17 @@ type Release struct {
 	history []*kinds.Meta // the newest first
 	decoded *helm.Release
 
+	isRecent bool
+	earlier  *helm.Release // what it has just replaced; may be nil
+	kept     sets.Set[kinds.ObjectName]
+
 	isPending, hasFailed atomic.Bool
+}
+
+// WithheldError means that Helm's record is forbidden, as it is for the role view. See [WorkloadsOfRelease].
+type WithheldError struct {
+	error
+	Gap coverage.Gap
 }
 
 // ReadRelease reads Helm's record of a release.
@@ -43,7 +57,13 @@ func ReadRelease(ctx context.Context, reader watchers.Reader, namespace, name st
 
 	r := &Release{self: Target{Of: helm.Releases, Namespace: namespace, Name: name}, storage: storage}
 	unread := func(err error) error {
-		return fmt.Errorf("reading %s needs list and get on %s: %s", r.self, storage.GVR.Resource, watchers.Explain(err))
+		explained := fmt.Errorf("reading %s needs list and get on %s: %s", r.self, storage.GVR.Resource, watchers.Explain(err))
+
+		gap := watchers.GapOf(storage.GVR.Resource, err)
+		if gap.Level == coverage.Forbidden && coverage.IsWithheldFromView(storage.GVR.GroupResource()) {
+			return &WithheldError{explained, gap}
+		}
+		return explained
 	}
 
 	history, err := helm.History(ctx, reader, storage, namespace, name)
@@ -75,6 +95,11 @@ func ReadRelease(ctx context.Context, reader watchers.Reader, namespace, name st
 		} else {
 			r.Others = append(r.Others, manifest)
 		}
+	}
+
+	r.isRecent = time.Since(helm.ModifiedAt(history[0])) < justReleased || isPending(status)
+	if r.isRecent && r.previous() != nil {
+		r.compareWith(ctx, r.read(ctx, reader, r.previous()))
 	}
 
 	return r, nil
@@ -157,7 +182,15 @@ func (r *Release) step(of StepType, message string) Step {
 	return step
 }
 
-// noteRollback warns if the revision that was asked for has failed. Whether Helm or a person has rolled it back is not recorded.
+func (r *Release) warning(c Concern) Step {
+	step := r.self.warning(c)
+	step.Revision = int64(helm.Revision(r.history[0]))
+
+	return step
+}
+
+// noteRollback warns if the revision that was asked for has failed. Whether Helm or a person has rolled it back is not recorded,
+// so the rollback may be intended.
 func (r *Release) noteRollback(ctx context.Context, reader watchers.Reader, masker *mask.Exporter, end *Step, report func(Step)) {
 	restored := r.decoded.RollsBackTo()
 	if restored == 0 {
@@ -171,16 +204,27 @@ func (r *Release) noteRollback(ctx context.Context, reader watchers.Reader, mask
 
 	if before := r.read(ctx, reader, r.history[1]); before != nil && before.WhyFailed(ctx) != "" {
 		text := fmt.Sprintf("revision %d was rolled back: %s", helm.Revision(r.history[1]), before.WhyFailed(ctx))
-		report(r.step(Warning, masker.Text(text)))
+		report(r.warning(Concern{Object: r.self.ObjectName(), Why: masker.Text(text), Bearing: Caused, Severity: finding.Info}))
 	}
 }
 
-// warnOfSuccessor is for a tracker that has started before Helm wrote the revision that was meant.
-func (r *Release) warnOfSuccessor(ctx context.Context, reader watchers.Reader, report func(Step)) {
-	history, _ := helm.History(ctx, reader, r.storage, r.self.Namespace, r.self.Name) // it was readable at the start
-	if len(history) > 0 && helm.Revision(history[0]) > helm.Revision(r.history[0]) {
-		report(r.step(Warning, fmt.Sprintf("revision %d was written meanwhile, and was not followed", helm.Revision(history[0]))))
+// readSuccessor returns the revision that Helm has written since the release was read, or nil. It answers for both changes.
+func (r *Release) readSuccessor(ctx context.Context, reader watchers.Reader) (*Release, error) {
+	history, err := helm.History(ctx, reader, r.storage, r.self.Namespace, r.self.Name)
+	if err != nil {
+		return nil, errors.New("cannot be read: " + watchers.Explain(err))
 	}
+	if len(history) == 0 || helm.Revision(history[0]) <= helm.Revision(r.history[0]) {
+		return nil, nil
+	}
+
+	next, err := ReadRelease(ctx, reader, r.self.Namespace, r.self.Name)
+	if err != nil {
+		return nil, err
+	}
+
+	next.compareWith(ctx, cmp.Or(r.earlier, r.decoded))
+	return next, nil
 }
 
 // explainHooks follows the first failed hook to its cause, unless its delete policy has removed it.

@@ -4,14 +4,15 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/analysis/forecast"
 	"fathom/analysis/helm"
 	"fathom/internal/coverage"
+	"fathom/internal/diff/edits"
 	"fathom/internal/manifests"
 	"fathom/internal/mask"
 	"fathom/internal/run"
@@ -19,12 +20,8 @@ import (
 	"fathom/watchers/kinds"
 )
 
-// previous returns the revision that was deployed before the newest, or nil. The release may be nil.
+// previous returns the revision that was deployed before the newest, or nil.
 func (r *Release) previous() *kinds.Meta {
-	if r == nil {
-		return nil
-	}
-
 	i := slices.IndexFunc(r.history[1:], func(m *kinds.Meta) bool {
 		return m.Labels.Get("status") == "deployed" || m.Labels.Get("status") == "superseded"
 	})
@@ -34,43 +31,73 @@ func (r *Release) previous() *kinds.Meta {
 	return r.history[1+i]
 }
 
-// reviewsTemplates reports whether the workloads are reviewed with the rest of the release, and not each by itself.
-func (r *Release) reviewsTemplates() bool { return r.previous() != nil }
+// compareWith sets the revision that the newest is held against. That may be nil.
+func (r *Release) compareWith(ctx context.Context, earlier *helm.Release) {
+	r.earlier, r.kept = earlier, sets.New[kinds.ObjectName]()
+	if earlier == nil {
+		return
+	}
+
+	nameOf := func(m *unstructured.Unstructured) kinds.ObjectName {
+		return kinds.NameIn(cmp.Or(m.GetNamespace(), r.self.Namespace), m.GetAPIVersion(), m.GetKind(), m.GetName())
+	}
+	isBeyondLabels := func(e edits.Edit) bool { return len(e.Path) < 2 || e.Path[0] != "metadata" || e.Path[1] != "labels" }
+
+	before := map[kinds.ObjectName]*unstructured.Unstructured{}
+	for _, m := range manifestsOf(ctx, earlier) {
+		before[nameOf(m)] = m
+	}
+
+	for _, m := range manifestsOf(ctx, r.decoded) {
+		if was := before[nameOf(m)]; was != nil && !slices.ContainsFunc(manifests.Edits(was, m), isBeyondLabels) {
+			r.kept.Insert(nameOf(m))
+		}
+	}
+}
+
+// keeps reports whether the newest revision has changed at most the labels of an object, as every new version of a chart does.
+// The release may be nil.
+func (r *Release) keeps(name kinds.ObjectName) bool {
+	if r == nil {
+		return false
+	}
+
+	name.Namespace = cmp.Or(name.Namespace, r.self.Namespace)
+	return r.kept.Has(name)
+}
+
+// reviewsTemplates reports whether the workloads are reviewed with the rest of the release, and not each by itself. The release
+// may be nil.
+func (r *Release) reviewsTemplates() bool { return r != nil && r.earlier != nil }
 
 // review warns of what the newest revision has broken by changing or deleting the objects of the previous one.
 func (r *Release) review(ctx context.Context, hub *watchers.Hub, masker *mask.Exporter, report func(Step)) {
-	isRecent := time.Since(helm.ModifiedAt(r.history[0])) < justReleased || isPending(r.history[0].Labels.Get("status"))
-	if r.previous() == nil || !isRecent || r.hasFailed.Load() {
+	if r.previous() == nil || !r.isRecent || r.hasFailed.Load() {
+		return
+	}
+	if r.earlier == nil {
+		report(r.warning(unknownOf(r.self.ObjectName(), "the change was not checked: the previous revision cannot be read")))
 		return
 	}
 
-	earlier := r.read(ctx, hub, r.previous())
-	if earlier == nil {
-		why := "the previous revision cannot be read"
-		if ctx.Err() != nil {
-			why = noTimeLeft
-		}
-
-		report(r.step(Warning, "the change was not checked: "+why))
-		return
-	}
-
-	made, unread := r.changesSince(ctx, hub, earlier)
+	made, unread := r.changesSince(ctx, hub, r.earlier)
 	findings, gaps := forecast.Review(ctx, hub, made)
 
 	for _, f := range findings {
-		step := r.step(Warning, masker.Text(r.self.subjectOf(f.Object)+f.Sentences()))
-		step.namesObject = true
-		report(step)
+		concern := Concern{Object: f.Object, Why: masker.Text(f.Sentences()), Bearing: Caused, Severity: f.Severity}
+		if f.IsUnknown() {
+			concern.Bearing = Uncertain
+		}
+		report(r.warning(concern))
 	}
 
 	warning, normal := splitGaps(append(unread, gaps...))
 	if warning != "" {
-		report(r.step(Warning, masker.Text(warning)))
+		report(r.warning(unknownOf(r.self.ObjectName(), masker.Text(warning))))
 	}
 	if len(normal) > 0 {
-		step := r.step(Warning, masker.Text(describeGaps(normal)))
-		step.isOfReading, step.gaps = true, normal
+		step := r.step(Warning, masker.Text(describeGaps(normal, fewKinds)))
+		step.gaps = normal
 		report(step)
 	}
 }

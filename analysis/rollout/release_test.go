@@ -48,7 +48,7 @@ func followRelease(ctx context.Context, t *testing.T, service *diagnosis.Service
 	release, err := ReadRelease(ctx, service.Hub(), "shop", "shop")
 	must(t, err)
 
-	batch := Batch{Targets: release.Targets, Others: release.Others, Namespace: "shop", Release: release, Masker: mask.NewExporter(false)}
+	batch := Batch{Targets: release.Targets, Namespace: "shop", Release: release, Masker: mask.NewExporter(false)}
 	return batch.Follow(ctx, service, DefaultSettle, report)
 }
 

@@ -20,8 +20,8 @@ import (
 
 func (t *tracker) describeEnd(end ending) Step {
 	step := t.maskedStep(End, end.why, "")
-	step.Outcome, step.Warnings = end.outcome, t.warnings
-	step.gaps, step.Unread = t.gaps, t.masker.Text(describeGaps(t.gaps))
+	step.Outcome, step.Warnings = end.outcome, t.concerns()
+	step.gaps, step.Unread = t.gaps, t.masker.Text(describeGaps(t.gaps, fewKinds))
 
 	if end.outcome == Complete || t.revision == nil {
 		return step
@@ -41,8 +41,11 @@ func (t *tracker) describeEnd(end ending) Step {
 	return step
 }
 
-// describeGaps is short, because a tenant has some in most last lines. It returns "" for none.
-func describeGaps(gaps []coverage.Gap) string {
+// fewKinds keeps a step short, because a tenant has some gaps in most.
+const fewKinds = 2
+
+// describeGaps names the most resources for each reason, and counts the rest. It returns "" for none.
+func describeGaps(gaps []coverage.Gap, most int) string {
 	byReason := map[string]sets.Set[string]{}
 	for _, gap := range gaps {
 		resource, _, _ := strings.Cut(gap.Resource, ".")
@@ -51,7 +54,7 @@ func describeGaps(gaps []coverage.Gap) string {
 
 	var parts []string
 	for _, why := range slices.Sorted(maps.Keys(byReason)) {
-		parts = append(parts, "not read: "+figure.Some(sets.List(byReason[why]), 2)+" ("+why+")")
+		parts = append(parts, "not read: "+figure.Some(sets.List(byReason[why]), most)+" ("+why+")")
 	}
 
 	return JoinClauses(parts...)
@@ -59,7 +62,7 @@ func describeGaps(gaps []coverage.Gap) string {
 
 func linkOf(e *diagnosis.Entry, masker *mask.Exporter) Link {
 	return Link{
-		Object: diagnosis.Describe(e.ObjectName()), Cause: e.Cause, Pod: e.Pod, subject: e.Of.Kind + " " + e.Name + ": ",
+		Object: diagnosis.Describe(e.ObjectName()), Cause: e.Cause, Pod: e.Pod, name: e.ObjectName(),
 		Why: masker.Text(joinSentences(e.Reason(), e.Setting, e.Step)), Log: e.QuoteExcerpt(masker),
 	}
 }

@@ -18,7 +18,9 @@ type comparison struct {
 	hasCheckedTraffic bool
 	// cutOff are the Services that are certain to have lost the pods.
 	cutOff []*diagnosis.Fault
-	gaps   []coverage.Gap
+	// concerns are the other findings of the last review. The rest of a release may repair those of an earlier one.
+	concerns []Concern
+	gaps     []coverage.Gap
 }
 
 // isComparable reports whether the template has just replaced another.
@@ -39,8 +41,8 @@ func (t *tracker) templateAge() time.Duration {
 	}
 }
 
-// compare notes the certain findings, and returns the others. Each of those may be intended.
-func (t *tracker) compare(ctx context.Context, reviewer diagnosis.Reviewer) (uncertain []diagnosis.Regression) {
+// compare notes the findings that cut off a Service, which hold the rollout up, and returns the others.
+func (t *tracker) compare(ctx context.Context, reviewer diagnosis.Reviewer) (others []diagnosis.Regression) {
 	if !t.isComparable() {
 		return nil
 	}
@@ -59,30 +61,43 @@ func (t *tracker) compare(ctx context.Context, reviewer diagnosis.Reviewer) (unc
 
 		switch {
 		case isOfEarlierChange && fault != nil:
-			t.warnOf(fault.ObjectName(), fault.Why+" "+notCounted)
+			t.warn(concernOf(fault, Older))
 		case isOfEarlierChange:
 		case fault == nil:
-			uncertain = append(uncertain, r)
+			others = append(others, r)
 		default:
 			c.cutOff = append(c.cutOff, fault)
 		}
 	}
 
-	return uncertain
+	return others
 }
 
-// review warns of the uncertain findings. cause is what holds the rollout up, and has been said; it may be nil.
+// review warns of what the template has broken. cause is what holds the rollout up, and has been said; it may be nil. With one, the
+// pods may still disprove a finding.
 func (t *tracker) review(ctx context.Context, cause *diagnosis.Fault) {
+	c := &t.revision.comparison
+	c.concerns = nil
+
 	if isLeftToRelease := cause == nil && t.release.reviewsTemplates(); isLeftToRelease {
 		return
 	}
 
 	for _, r := range t.compare(ctx, forecast.ReviewRollouts) {
+		concern := Concern{Object: r.Object, Why: r.Reason.Short, Bearing: Caused, Severity: r.Severity}
+		if cause != nil || r.IsUnknown {
+			concern.Bearing = Uncertain
+		}
+
 		isSaid := cause != nil && r.Object == cause.ObjectName() && cause.Reason.SaysCause(r.Reason.Cause)
 		if !isSaid {
-			t.warnOf(r.Object, r.Reason.Short)
+			c.concerns = append(c.concerns, t.announce(concern, true))
 		}
 	}
+}
+
+func concernOf(f *diagnosis.Fault, bearing Bearing) Concern {
+	return Concern{Object: f.ObjectName(), Why: f.Why, Bearing: bearing, Severity: f.Severity}
 }
 
 // splitGaps returns the warning of the reads that have failed, or "", and the gaps that are normal for this user.

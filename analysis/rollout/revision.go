@@ -87,6 +87,14 @@ func (t *tracker) pin(ctx context.Context, row feed.Row) (ending, error) {
 		return ending{}, found.Err
 	}
 
+	awaitsImages := t.revision == nil && len(t.Images) > 0
+	isExpected := t.isBeingApplied() || awaitsImages
+	if found.Absent() && t.Of.GVR == kinds.Jobs() && !isExpected {
+		if end := t.endRemovedJob(ctx); end.outcome != "" {
+			return end, nil
+		}
+	}
+
 	if t.revision != nil {
 		if end := t.revision.update(found.Object); end.outcome == "" || !t.isBeingApplied() {
 			return end, nil
@@ -100,9 +108,6 @@ func (t *tracker) pin(ctx context.Context, row feed.Row) (ending, error) {
 		t.setProgress("waiting for image " + strings.Join(missing, ", ") + " in the pod template")
 	case found.Absent() && t.isBeingApplied():
 		t.setProgress("waiting for it to be created")
-	case found.Absent() && t.hasTTL():
-		t.warn("not judged: it does not exist, as after its ttlSecondsAfterFinished")
-		return ending{Complete, "no Job is left to wait for"}, nil
 	case found.Absent():
 		return ending{Unknown, "not found; check the name and the namespace"}, nil
 	default:
@@ -111,10 +116,6 @@ func (t *tracker) pin(ctx context.Context, row feed.Row) (ending, error) {
 	}
 
 	return ending{}, nil
-}
-
-func (t Target) hasTTL() bool {
-	return t.manifest != nil && edits.At(t.manifest.Object, []string{"spec", "ttlSecondsAfterFinished"}) != nil
 }
 
 // update takes a later version of the object, which is nil if that is gone.

@@ -60,7 +60,7 @@ const (
 	Superseded Outcome = "superseded"
 	Deleted    Outcome = "deleted"
 	TimedOut   Outcome = "timed out"
-	Unknown    Outcome = "unknown" // the target could not be read
+	Unknown    Outcome = "unknown" // the object does not exist, or could not be read
 )
 
 // StepType says what a step reports. The values appear in JSON.
@@ -73,6 +73,7 @@ const (
 	Cause    StepType = "cause"
 	Warning  StepType = "warning"
 	End      StepType = "end"
+	Result   StepType = "result" // of a whole batch, by whoever has judged its summary
 )
 
 // Step is one piece of news about a rollout. Its texts are masked, and untrusted.
@@ -88,18 +89,36 @@ type Step struct {
 	Summary string   `json:"summary,omitempty"`
 	Log     []string `json:"log,omitempty"` // of the first cause that was not traced to a setting
 
+	// Only a warning about the change has these, and none about fathom's own reads.
+	Bearing  Bearing `json:"bearing,omitempty"`
+	Severity string  `json:"severity,omitempty"`
+
 	// Only the last step has an outcome, and only a bad ending the rest.
 	Outcome Outcome  `json:"outcome,omitempty"`
 	Chain   []Link   `json:"chain,omitempty"`
 	Diff    []string `json:"diff,omitempty"` // of the pod template, against the previous revision
 	// Warnings repeats those of its earlier steps that concern the rollout.
-	Warnings []string `json:"warnings,omitempty"`
+	Warnings []Concern `json:"warnings,omitempty"`
 	// Unread says what is forbidden, and so may hide a fault of a complete rollout.
 	Unread string `json:"unread,omitempty"`
 
-	gaps        []coverage.Gap // as in Unread
-	namesObject bool           // the message begins with another object, which it is about
-	isOfReading bool           // the warning is of what fathom may not or cannot read, and not of the rollout
+	gaps          []coverage.Gap // as in Unread
+	concern       *Concern       // of a warning with a bearing
+	isProvisional bool           // the concern counts only if the last step repeats it
+}
+
+// IsHarmful reports whether a rollout is complete, but has broken something.
+func (s Step) IsHarmful() bool {
+	return s.Outcome == Complete && slices.ContainsFunc(s.Warnings, Concern.isHarm)
+}
+
+// Ending returns the outcome in words.
+func (s Step) Ending() string {
+	if s.IsHarmful() {
+		return "caused a fault"
+	}
+
+	return string(s.Outcome)
 }
 
 // Text returns the step in one line, without its target.
@@ -108,7 +127,7 @@ func (s Step) Text() string {
 	case s.Type != End:
 		return string(s.Type) + ": " + s.Message
 	case s.Outcome == Complete:
-		return string(s.Outcome) + ": " + JoinClauses(s.Message, s.Unread, JoinWarnings(s.Warnings))
+		return s.Ending() + ": " + JoinClauses(s.Message, s.Unread, JoinWarnings(s.Warnings))
 	case s.Summary == "", s.Summary == s.Message:
 		return string(s.Outcome) + ": " + s.Message
 	default:
@@ -121,16 +140,6 @@ func JoinClauses(all ...string) string {
 	return strings.Join(slices.DeleteFunc(all, func(s string) bool { return s == "" }), "; ")
 }
 
-// JoinWarnings puts some on one line.
-func JoinWarnings(all []string) string {
-	var clauses []string
-	for _, warning := range all {
-		clauses = append(clauses, "warning: "+strings.TrimSuffix(warning, "."))
-	}
-
-	return strings.Join(clauses, "; ")
-}
-
 // Link is a fault on the way from the symptom to its cause.
 type Link struct {
 	Object string   `json:"object"`
@@ -139,11 +148,18 @@ type Link struct {
 	Pod    string   `json:"pod,omitempty"`
 	Log    []string `json:"log,omitempty"`
 
-	subject string // as at the beginning of a warning
+	name kinds.ObjectName
 }
 
 func (t Target) step(of StepType, message string) Step {
 	return Step{Time: time.Now().UTC().Truncate(time.Second), Type: of, Kind: t.Of.Kind, Namespace: t.Namespace, Name: t.Name, Message: message}
+}
+
+func (t Target) end(outcome Outcome, message string) Step {
+	step := t.step(End, t.Masker.Text(message))
+	step.Outcome = outcome
+
+	return step
 }
 
 // Follow reports each step in the caller's goroutine, and returns the last one. A rollout is complete once it has been stable

@@ -16,12 +16,17 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"fathom/analysis/diagnosis"
+	"fathom/analysis/helm"
+	"fathom/internal/mask"
 	"fathom/internal/run"
 	"fathom/watchers"
 )
 
-// TestCases plays the files in testdata. Each section is named after a time, and has the [state] from then on. The last one
-// is named "follow TYPE [IMAGE|alone|scaled]" or "follow release", and has the steps. FATHOM_UPDATE=1 writes these; then read the difference.
+// TestCases plays the files in testdata. Each section is named after a time, and has the [state] from then on. Then follow
+//   - "follow TYPE [IMAGE|alone|scaled]", "follow release" or "follow files", with the steps;
+//   - "exit CODE", with the summary, which TestFollowGateOnTheCases in cmd/fathom judges.
+//
+// FATHOM_UPDATE=1 writes the steps and the summary, but not the code; then read the difference.
 func TestCases(t *testing.T) {
 	files, _ := filepath.Glob("testdata/*.txtar")
 	if len(files) == 0 {
@@ -33,22 +38,57 @@ func TestCases(t *testing.T) {
 			archive, err := txtar.ParseFile(file)
 			must(t, err)
 
-			var got string
-			states, want := archive.Files[:len(archive.Files)-1], &archive.Files[len(archive.Files)-1]
-			synctest.Test(t, func(t *testing.T) { got = play(t, states, strings.Fields(want.Name)[1:]) })
+			last := len(archive.Files) - 2
+			states, steps, summary := archive.Files[:last], &archive.Files[last], &archive.Files[last+1]
+
+			var gotSteps string
+			var gotSummary Summary
+			synctest.Test(t, func(t *testing.T) { gotSteps, gotSummary = play(t, states, strings.Fields(steps.Name)[1:]) })
 
 			if os.Getenv("FATHOM_UPDATE") != "" {
-				want.Data = []byte(got)
+				steps.Data, summary.Data = []byte(gotSteps), []byte(outline(gotSummary))
 				must(t, os.WriteFile(file, txtar.Format(archive), 0o644))
 			}
-			if got != string(want.Data) {
-				t.Errorf("got\n%s\nwant\n%s", got, want.Data)
+			if got, want := gotSteps+outline(gotSummary), string(steps.Data)+string(summary.Data); got != want {
+				t.Errorf("got\n%s\nwant\n%s", got, want)
 			}
 		})
 	}
 }
 
-func play(t *testing.T, states []txtar.File, args []string) string {
+// outline has all of a summary that an exit code depends on.
+func outline(s Summary) string {
+	var lines []string
+	for _, end := range s.Ends {
+		lines = append(lines, fmt.Sprintf("end: %s\n", end.Outcome))
+	}
+	for _, c := range s.Warnings {
+		lines = append(lines, fmt.Sprintf("%s: %s\n", c.Bearing, c.Severity))
+	}
+	if s.Unread != "" {
+		lines = append(lines, s.Unread+"\n")
+	}
+
+	slices.Sort(lines)
+	return strings.Join(lines, "")
+}
+
+func followFiles(ctx context.Context, service *diagnosis.Service, manifests string, report func(Step)) Summary {
+	batch := Batch{Namespace: "shop", Masker: mask.NewExporter(false)}
+
+	objects, _ := helm.Objects("{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}}\n---\n" + manifests)
+	for _, o := range objects {
+		if target, ok := TargetOf(o.Manifest, "shop"); ok {
+			batch.Targets = append(batch.Targets, target)
+		} else {
+			batch.Others = append(batch.Others, o.Manifest)
+		}
+	}
+
+	return batch.Follow(ctx, service, DefaultSettle, report)
+}
+
+func play(t *testing.T, states []txtar.File, args []string) (string, Summary) {
 	group := run.NewGroup(t.Context(), nil)
 	defer group.Stop()
 
@@ -74,14 +114,19 @@ func play(t *testing.T, states []txtar.File, args []string) string {
 	report := func(step Step) { steps = append(steps, step) }
 
 	service := diagnosis.New(watchers.NewHubOf(group, w, watchers.Options{}), nil)
-	if args[0] == "release" {
-		followRelease(ctx, t, service, report)
+	if args[0] == "release" || args[0] == "files" {
+		var summary Summary
+		if args[0] == "release" {
+			summary = followRelease(ctx, t, service, report)
+		} else {
+			summary = followFiles(ctx, service, w.present.Load().Manifests, report)
+		}
 
 		slices.SortStableFunc(steps, func(a, b Step) int { return strings.Compare(a.Kind, b.Kind) }) // each has a goroutine of its own
 		for _, step := range slices.DeleteFunc(steps, func(step Step) bool { return step.Type == Progress }) {
 			fmt.Fprintln(&out, w.periodOf(step), step.Kind, step.Text())
 		}
-		return out.String()
+		return out.String(), summary
 	}
 
 	of, _ := ResourceNamed(args[0])
@@ -89,7 +134,8 @@ func play(t *testing.T, states []txtar.File, args []string) string {
 	if word := strings.Join(target.Images, " "); word == "alone" || word == "scaled" {
 		target.Images, target.IsAlone, target.IsScaled = nil, true, word == "scaled"
 	}
-	end := Follow(ctx, service, target, DefaultSettle, report)
+	summary := Batch{Targets: []Target{target}, Masker: mask.NewExporter(false)}.Follow(ctx, service, DefaultSettle, report)
+	end, steps := summary.Ends[0], steps[:len(steps)-1]
 
 	for _, step := range append(w.withProgressFirst(steps), end) {
 		fmt.Fprintln(&out, w.periodOf(step), step.Text())
@@ -101,7 +147,7 @@ func play(t *testing.T, states []txtar.File, args []string) string {
 		t.Errorf("the diff lacks the image, or has the password:\n%s", diff)
 	}
 
-	return out.String()
+	return out.String(), summary
 }
 
 // periodOf is coarse, because the order of goroutines decides in which look a change is first seen.

@@ -15,7 +15,7 @@ type State struct {
 	Summary, Why string
 	IsFault      bool
 	IsSettling   bool // all pods are ready, and have to stay so
-	Warnings     []string
+	Warnings     []Concern
 
 	revision string // the name of its ReplicaSet or ControllerRevision
 }
@@ -36,7 +36,7 @@ func (t *tracker) publish() {
 	}
 
 	s := t.counted
-	s.Progress, s.Warnings = t.masker.Text(t.progress), t.warnings
+	s.Progress, s.Warnings = t.masker.Text(t.progress), t.concerns()
 	if t.revision != nil {
 		s.revision = t.revision.kept.In.Name
 	}

@@ -68,3 +68,25 @@ func Select(ctx context.Context, r watchers.Reader, namespace, selector string, 
 
 	return targets, nil
 }
+
+// WorkloadsOfRelease returns the workloads and Jobs of a namespace that Helm has marked as those of a release. A ReplicaSet
+// inherits the annotations of its Deployment, and is left out.
+func WorkloadsOfRelease(ctx context.Context, r watchers.Reader, namespace, release string) (targets []Target, err error) {
+	for _, f := range followed {
+		if f.gvr == kinds.ReplicaSets() {
+			continue
+		}
+
+		read := r.List(ctx, watchers.Query{GVR: f.gvr, Namespace: namespace}, watchers.AsMetadata(func(meta *unstructured.Unstructured) {
+			marks := meta.GetAnnotations()
+			if marks["meta.helm.sh/release-name"] == release && marks["meta.helm.sh/release-namespace"] == namespace {
+				targets = append(targets, Target{Of: kinds.ResourceOf(f.gvr), Namespace: namespace, Name: meta.GetName()})
+			}
+		}))
+		if !read.Conclusive() {
+			return nil, fmt.Errorf("listing %s: %s", f.gvr.Resource, watchers.Explain(read.Err))
+		}
+	}
+
+	return targets, nil
+}

@@ -61,7 +61,7 @@ type tracker struct {
 	obstacle *diagnosis.Fault // at the last look; may be nil
 
 	progress string
-	warnings []string
+	warnings []Concern      // without those of the comparison
 	gaps     []coverage.Gap // under which it is complete
 	said     sets.Set[string]
 }
@@ -163,9 +163,7 @@ func (t *tracker) missRead(why string, isFinal bool) ending {
 	}
 
 	if t.unread == "" {
-		step := t.maskedStep(Warning, "cannot be read, retrying: "+why, "stale: "+why)
-		step.isOfReading = true
-		t.report(step)
+		t.say(Warning, "cannot be read, retrying: "+why, "stale: "+why)
 	}
 	t.unread, t.progress = why, ""
 
@@ -209,6 +207,9 @@ func (t *tracker) lookAtWorkload(ctx context.Context, w *kinds.WorkloadRow, seen
 	if isStable && stableFor >= needed && isJudged {
 		t.review(ctx, nil) // now that no old pod hides what has broken
 
+		if ctx.Err() != nil {
+			return ending{} // the review was cut short
+		}
 		if len(t.findCutOff(ctx, seen.services)) > 0 {
 			return ending{} // it is the obstacle of the next look
 		}
@@ -233,7 +234,7 @@ func (t *tracker) complete(progress string, pods []*kinds.PodRow) ending {
 	warning, normal := splitGaps(slices.Concat(t.verdicts.Progress().Gaps, t.revision.comparison.gaps))
 	t.gaps = normal
 	if warning != "" {
-		t.warn(warning)
+		t.warn(unknownOf(t.ObjectName(), warning))
 	}
 
 	terminating := slices.DeleteFunc(slices.Clone(pods), func(p *kinds.PodRow) bool { return p.Class != kinds.PodTerminating })
@@ -284,23 +285,36 @@ func (t *tracker) setProgress(text string) {
 	}
 }
 
-func (t *tracker) warn(text string) { t.warnOf(t.ObjectName(), text) }
+func (t *tracker) warn(c Concern) { t.warnings = withConcern(t.warnings, t.announce(c, false)) }
 
-func (t *tracker) warnOf(object kinds.ObjectName, why string) {
-	if text := t.subjectOf(object) + why; t.isNews(text) {
-		step := t.maskedStep(Warning, text, "")
-		step.namesObject = object != t.ObjectName()
+// announce reports a concern once, and returns it masked.
+func (t *tracker) announce(c Concern, isProvisional bool) Concern {
+	c.Why = t.masker.Text(c.Why)
 
-		t.warnings = append(t.warnings, step.Message)
+	step := t.warning(c)
+	step.Revision, step.isProvisional = t.revisionNumber(), isProvisional
+	if t.isNews(string(c.Bearing) + step.Message) {
 		t.report(step)
 	}
+
+	return *step.concern
+}
+
+// concerns returns the warnings that still hold. The caller may keep them.
+func (t *tracker) concerns() []Concern {
+	all := t.warnings
+	if t.revision != nil {
+		for _, c := range t.revision.comparison.concerns {
+			all = withConcern(all, c)
+		}
+	}
+
+	return all
 }
 
 func (t *tracker) warnOfReading(text string) {
 	if t.isNews(text) {
-		step := t.maskedStep(Warning, text, "")
-		step.isOfReading = true
-		t.report(step)
+		t.say(Warning, text, "")
 	}
 }
 
@@ -316,9 +330,16 @@ func (t *tracker) say(of StepType, message, summary string) {
 func (t *tracker) maskedStep(of StepType, message, summary string) Step {
 	step := t.step(of, t.masker.Text(message))
 	step.Summary = t.masker.Text(summary)
-	if t.revision != nil {
-		step.Revision = t.revision.kept.Number
-	}
+	step.Revision = t.revisionNumber()
 
 	return step
+}
+
+// revisionNumber is 0 until the controller has recorded the revision.
+func (t *tracker) revisionNumber() int64 {
+	if t.revision == nil {
+		return 0
+	}
+
+	return t.revision.kept.Number
 }

@@ -26,8 +26,6 @@ const (
 	justReleased = 15 * time.Minute
 )
 
-const notCounted = "It is not counted against the rollout."
-
 // traffic is what a tracker remembers of Services and routes.
 type traffic struct {
 	atFirst sets.Set[string]                      // their obstacles; nil until they have been judged
@@ -74,12 +72,12 @@ func (t *tracker) findTrafficObstacle(ctx context.Context, w *kinds.WorkloadRow,
 
 		switch {
 		case !t.isInFront(ctx, f, own):
-		case f.Severity == finding.Info && !isCutOff: // it may be intended, whenever it began
-			t.warnOf(f.ObjectName(), f.Why)
-		case isCutOff || t.isNew(ctx, f):
-			found = append(found, f)
+		case !isCutOff && !t.isNew(ctx, f, services):
+			t.warn(concernOf(f, Older))
+		case !isCutOff && f.Severity == finding.Info:
+			t.warn(concernOf(f, Caused))
 		default:
-			t.warnOf(f.ObjectName(), f.Why+" "+notCounted)
+			found = append(found, f)
 		}
 	}
 
@@ -117,14 +115,14 @@ func (t *tracker) isInFront(ctx context.Context, f *diagnosis.Fault, services se
 		return services.HasAny(row.Services.Split()...)
 	}
 
-	object := t.readObjectOf(ctx, f)
+	object := t.readObject(ctx, f.Of, &f.Meta)
 	return object != nil && slices.ContainsFunc(refs.ObjectOf(f.Of, object, t.Namespace).Routes, func(r kinds.Route) bool {
 		return r.Namespace == t.Namespace && services.Has(r.Service)
 	})
 }
 
 // isNew also judges an obstacle that was there at the first look, since the tracker mostly starts after the change.
-func (t *tracker) isNew(ctx context.Context, f *diagnosis.Fault) bool {
+func (t *tracker) isNew(ctx context.Context, f *diagnosis.Fault, services []*kinds.ServiceRow) bool {
 	release := t.began.Add(-sameRelease)
 	if t.isJustReleased() {
 		release = t.revision.written.Add(-sameRelease)
@@ -137,25 +135,35 @@ func (t *tracker) isNew(ctx context.Context, f *diagnosis.Fault) bool {
 	switch {
 	case t.IsAlone:
 		return hasAppeared
-	case hasAppeared, f.Created.After(release):
+	case hasAppeared, f.Created.After(release) && !t.release.keeps(f.ObjectName()):
 		return true
 	case f.Reason.Outlook != diagnosis.Definite: // a release rewrites the labels of all its objects, which breaks none
 		return false
 	}
 
-	object := t.readObjectOf(ctx, f)
-	return object != nil && status.LastChange(object).After(release)
+	isWritten := func(of kinds.Resource, meta *kinds.Meta) bool {
+		object := t.readObject(ctx, of, meta)
+		return object != nil && status.LastChange(object).After(release) && !t.release.keeps(of.NameOf(meta))
+	}
+	if isWritten(f.Of, &f.Meta) {
+		return true
+	}
+
+	// A route also loses its port if only the Service is changed.
+	return f.Reason.MissingPort != "" && slices.ContainsFunc(services, func(s *kinds.ServiceRow) bool {
+		return t.isInFront(ctx, f, sets.New(s.Name)) && isWritten(kinds.ResourceOf(kinds.Services()), &s.Meta)
+	})
 }
 
-// readObjectOf reads each version once. It returns nil if that has failed.
-func (t *tracker) readObjectOf(ctx context.Context, f *diagnosis.Fault) *unstructured.Unstructured {
-	version := f.ID() + f.ResourceVersion
+// readObject reads each version once. It returns nil if that has failed.
+func (t *tracker) readObject(ctx context.Context, of kinds.Resource, meta *kinds.Meta) *unstructured.Unstructured {
+	version := meta.ID() + meta.ResourceVersion
 
 	if _, isRead := t.traffic.objects[version]; !isRead {
 		ctx, cancel := context.WithTimeout(ctx, readTimeout)
 		defer cancel()
 
-		if found := t.hub.Get(ctx, f.Of.GVR, f.Namespace, f.Name); !found.Unknown() || isRefusal(found.Err) {
+		if found := t.hub.Get(ctx, of.GVR, meta.Namespace, meta.Name); !found.Unknown() || isRefusal(found.Err) {
 			t.traffic.objects[version] = found.Object
 		}
 	}

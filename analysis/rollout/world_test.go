@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -15,8 +16,10 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
+	"fathom/analysis/helm"
 	"fathom/internal/coverage"
 	"fathom/internal/testutil/testorigin"
 	"fathom/watchers"
@@ -26,8 +29,8 @@ import (
 
 // state is Deployment shop/web at one moment. Revision N has the image web:N and the label version=N.
 type state struct {
-	Revision int   // 2 by default
-	Replicas int32 // 1 by default
+	Revision int    // 2 by default
+	Replicas *int32 // 1 by default
 	// Old and New are the states of the pods: ready, terminating, unready, crashing, or the reason for which a container waits.
 	Old, New       []string
 	Message        string // of that container
@@ -40,6 +43,7 @@ type state struct {
 	Paused, TimedOut, Deleted   bool
 	Forbidden, Failing, Hanging string   // resources
 	Objects                     string   // further ones, in YAML
+	Manifests                   string   // for "follow files", besides the Deployment
 	Records                     []record // of the Helm release shop, from revision 1 on
 }
 
@@ -73,6 +77,17 @@ func (w *world) List(ctx context.Context, options watchers.ListOptions) (watcher
 		return watchers.Page{}, ctx.Err()
 	default:
 		return w.Origin.List(ctx, options)
+	}
+}
+
+func (w *world) Get(ctx context.Context, gvr schema.GroupVersionResource, namespace, name string) ([]byte, error) {
+	switch {
+	case gvr.Resource == w.present.Load().Failing:
+		return nil, apierrors.NewServiceUnavailable("503 from the test")
+	case gvr == helm.Secrets.GVR && !strings.HasPrefix(name, "sh.helm.release."):
+		panic("the data of Secret " + name + " was asked for")
+	default:
+		return w.Origin.Get(ctx, gvr, namespace, name)
 	}
 }
 
@@ -112,7 +127,7 @@ func ownedBy(kind, name string) []metav1.OwnerReference {
 }
 
 func (w *world) enter(t *testing.T, s state) {
-	s.Revision, s.Replicas = cmp.Or(s.Revision, 2), cmp.Or(s.Replicas, 1)
+	s.Revision, s.Replicas = cmp.Or(s.Revision, 2), cmp.Or(s.Replicas, new(int32(1)))
 	w.version++
 	w.present.Store(&s)
 
@@ -138,7 +153,7 @@ func (w *world) enter(t *testing.T, s state) {
 	}
 
 	for _, resource := range stored.BuiltIn() {
-		if resource.Name == s.Forbidden {
+		if slices.Contains(strings.Fields(s.Forbidden), resource.Name) {
 			w.Deny(kinds.Discovered(resource))
 		}
 	}
@@ -151,7 +166,7 @@ func (w *world) deployments(s state) []runtime.Object {
 
 	d := &appsv1.Deployment{ObjectMeta: w.meta("web", s.Revision)}
 	d.CreationTimestamp.Time = w.began.Add(-s.Written.Duration)
-	d.Spec = appsv1.DeploymentSpec{Replicas: &s.Replicas, Paused: s.Paused, Template: w.template(s, s.Revision)}
+	d.Spec = appsv1.DeploymentSpec{Replicas: s.Replicas, Paused: s.Paused, Template: w.template(s, s.Revision)}
 	d.Spec.Selector = &metav1.LabelSelector{MatchLabels: map[string]string{"app": "web"}}
 	d.Status = appsv1.DeploymentStatus{ObservedGeneration: d.Generation, UpdatedReplicas: int32(len(s.New))}
 

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,9 +19,9 @@ import (
 type followFlags struct {
 	isRecursive            bool
 	out, selector, release string
-	failOn                 string
 	files, images          []string
 	settle, timeout        time.Duration
+	gate                   gate
 }
 
 func newFollow(f *flags) *cobra.Command {
@@ -33,11 +32,13 @@ func newFollow(f *flags) *cobra.Command {
 		Long: `Follow Deployments, StatefulSets, DaemonSets, ReplicaSets and Jobs. Always read-only.
 A rollout is complete when its pods are updated and stable, and its Services and
 routes have no new fault. A cause is printed at once, and fails the rollout only
-if it will not pass by itself or has persisted. What the forecast would have said
-of the change is a warning, as is a fault of any other object of -f or --release.
+if it will not pass by itself or has persisted. Then the change is compared
+with what it has replaced, and the other objects of -f or --release are judged.
 
-Exits 0 if all are complete, 3 if one has failed or was paused, superseded or
-deleted, 1 if one could not be read, and 4 after --timeout.`,
+Exits 3 if the change has caused a fault, or if a rollout has failed or was
+paused, superseded or deleted; 1 if an object is missing or cannot be read; and
+4 after --timeout. Older faults do not count. The kinds that the role view may
+not read are unknown, and named in the last line.`,
 		Example: `  # Follow what was just applied
   kubectl apply -f k8s/ && fathom follow -f k8s/
 
@@ -64,7 +65,8 @@ deleted, 1 if one could not be read, and 4 after --timeout.`,
 	fl.BoolVarP(&o.isRecursive, "recursive", "R", false, recursiveUsage)
 	fl.StringVar(&o.release, "release", "", "follow a Helm release and its workloads")
 	fl.StringArrayVar(&o.images, "image", nil, "first wait until the pod template has this image")
-	fl.Var(oneOf{&o.failOn, []string{"warning"}}, "fail-on", "with warning, also exit with code 3 if a rollout has one")
+	o.gate.addFailOn(fl, "a fault that the change has caused,")
+	o.gate.addFailOnUnknown(fl, "a verdict")
 	fl.DurationVar(&o.settle, "settle", rollout.DefaultSettle, "how long the updated pods have to be stable")
 	fl.DurationVar(&o.timeout, "timeout", 15*time.Minute, "time limit for the rollout")
 
@@ -121,36 +123,8 @@ func (o followFlags) follow(ctx context.Context, f *flags, wanted wantedTargets)
 		return context.Cause(ctx)
 	}
 
-	printer.printSummary(summary)
-	return o.exitCodeOf(summary)
-}
+	concluded := o.gate.judge(answerOfRollouts(summary))
+	printer.print(o.gate.resultOfRollouts(summary, concluded))
 
-func (o followFlags) exitCodeOf(summary rollout.Summary) error {
-	var outcomes []rollout.Outcome
-	for _, end := range summary.Ends {
-		outcomes = append(outcomes, end.Outcome)
-	}
-
-	if o.failOn != "" && len(summary.Warnings) > 0 {
-		return exitCode(exitBad)
-	}
-	return exitCodeOfOutcomes(outcomes)
-}
-
-// exitCodeOfOutcomes puts what is known to have gone wrong before what is not known.
-func exitCodeOfOutcomes(all []rollout.Outcome) error {
-	hasEndedBadly := func(o rollout.Outcome) bool {
-		return o != rollout.Complete && o != rollout.Unknown && o != rollout.TimedOut
-	}
-
-	switch {
-	case slices.ContainsFunc(all, hasEndedBadly):
-		return exitCode(exitBad)
-	case slices.Contains(all, rollout.Unknown):
-		return exitCode(exitFailed)
-	case slices.Contains(all, rollout.TimedOut):
-		return exitCode(exitTimedOut)
-	default:
-		return nil
-	}
+	return o.gate.exit(concluded)
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -27,6 +26,11 @@ func (p *stepPrinter) print(step rollout.Step) {
 		return
 	}
 
+	if step.Type == rollout.Result {
+		p.printLine("Result: " + step.Message)
+		return
+	}
+
 	elapsed := int(time.Since(p.began).Seconds())
 	p.printLine(fmt.Sprintf("%d:%02d %s %s/%s %s", elapsed/60, elapsed%60, step.Kind, step.Namespace, step.Name, step.Text()))
 	p.printQuote("Log", step.Log)
@@ -36,27 +40,6 @@ func (p *stepPrinter) print(step rollout.Step) {
 		p.printQuote(strings.TrimSuffix("Log of pod "+link.Pod, " of pod "), link.Log)
 	}
 	p.printQuote("Pod template, against the previous revision", step.Diff)
-}
-
-// printSummary makes the last line true of the whole. One workload's end already is.
-func (p *stepPrinter) printSummary(summary rollout.Summary) {
-	isSaid := len(summary.Ends) == 1 && len(summary.Ends[0].Warnings) == len(summary.Warnings) && summary.Ends[0].Unread == summary.Unread
-	if p.asJSON || isSaid {
-		return
-	}
-
-	var parts []string
-	for _, end := range summary.Ends {
-		if end.Outcome != rollout.Complete {
-			parts = append(parts, fmt.Sprintf("%s: %s %s (%s)", end.Outcome, end.Kind, end.Name, cmp.Or(end.Summary, end.Message)))
-		}
-	}
-
-	if len(parts) == 0 && len(summary.Warnings) == 0 {
-		parts = append(parts, "all complete")
-	}
-
-	p.printLine("Result: " + rollout.JoinClauses(append(parts, summary.Unread, rollout.JoinWarnings(summary.Warnings))...))
 }
 
 // printQuote begins each line with a bar, because CI systems run the commands that they find at the start of one.

@@ -148,11 +148,11 @@ func (o followFlags) resolve(
 	}
 
 	if o.release != "" {
-		if batch.Release, err = rollout.ReadRelease(mask.Learning(ctx, wanted.masker), reader, namespace, o.release); err != nil {
+		targets, err := o.resolveRelease(ctx, reader, &batch)
+		if err != nil {
 			return batch, err
 		}
-		add(batch.Release.Targets)
-		batch.Others = append(batch.Others, batch.Release.Others...)
+		add(targets)
 	}
 
 	if o.selector != "" {
@@ -170,4 +170,29 @@ func (o followFlags) resolve(
 		return batch, errors.New("nothing to follow: the manifests have no workload or Job")
 	}
 	return batch, rollout.ExpectImages(ctx, reader, batch.Targets, o.images)
+}
+
+// resolveRelease returns the targets of the release. Who may not read Helm's record can still follow the workloads that Helm has marked.
+func (o followFlags) resolveRelease(ctx context.Context, reader watchers.Reader, batch *rollout.Batch) ([]rollout.Target, error) {
+	release, err := rollout.ReadRelease(mask.Learning(ctx, batch.Masker), reader, batch.Namespace, o.release)
+	if err == nil {
+		batch.Release = release
+		return release.Targets, nil
+	}
+
+	withheld, isWithheld := errors.AsType[*rollout.WithheldError](err)
+	if !isWithheld {
+		return nil, err
+	}
+
+	targets, err := rollout.WorkloadsOfRelease(ctx, reader, batch.Namespace, o.release)
+	if err != nil {
+		return nil, err
+	}
+	if len(targets) == 0 {
+		return nil, fmt.Errorf("no workload is marked as part of the release, and %w", withheld)
+	}
+
+	batch.Gaps = append(batch.Gaps, withheld.Gap)
+	return targets, nil
 }

@@ -5,8 +5,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"fathom/analysis/rollout"
 )
 
 func TestFollowArguments(t *testing.T) {
@@ -47,20 +45,6 @@ func TestFollowArguments(t *testing.T) {
 	}
 }
 
-func TestFollowExitsWithTheWorstOutcome(t *testing.T) {
-	var all []rollout.Outcome
-
-	for _, next := range []struct {
-		outcome rollout.Outcome
-		want    error
-	}{{rollout.Complete, nil}, {rollout.TimedOut, exitCode(4)}, {rollout.Unknown, exitCode(1)}, {rollout.Paused, exitCode(3)}} {
-		all = append(all, next.outcome)
-		if got := exitCodeOfOutcomes(all); got != next.want {
-			t.Errorf("%v: %v, want %v", all, got, next.want)
-		}
-	}
-}
-
 func TestAliasCalledFollowStillOpens(t *testing.T) {
 	for _, c := range []struct{ config, line, want string }{
 		{"aliases: {follow: logs}", "follow", "fathom"},
@@ -79,30 +63,6 @@ func TestAliasCalledFollowStillOpens(t *testing.T) {
 
 		if cmd, _, err := root.Find(args); err != nil || cmd.Name() != c.want {
 			t.Errorf("%s with %s runs %s (%v), want %s", c.line, c.config, cmd.Name(), err, c.want)
-		}
-	}
-}
-
-func TestFollowEndsWithWhatHoldsOfTheWhole(t *testing.T) {
-	web := rollout.Step{Type: rollout.End, Kind: "Deployment", Name: "web", Outcome: rollout.Complete}
-	release := rollout.Step{Type: rollout.End, Kind: "Helm release", Name: "shop", Outcome: rollout.Failed, Summary: "a hook"}
-
-	for _, c := range []struct {
-		summary      rollout.Summary
-		line         string
-		code, strict error
-	}{
-		{rollout.Summary{Ends: []rollout.Step{web}}, "", nil, nil},
-		{rollout.Summary{Ends: []rollout.Step{web, web}}, "Result: all complete\n", nil, nil},
-		{rollout.Summary{Ends: []rollout.Step{release, web}}, "Result: failed: Helm release shop (a hook)\n", exitCode(3), exitCode(3)},
-		{rollout.Summary{Ends: []rollout.Step{web}, Warnings: []string{"Rollout api: paused"}}, "Result: warning: Rollout api: paused\n", nil, exitCode(3)},
-	} {
-		var out strings.Builder
-		(&stepPrinter{out: &out}).printSummary(c.summary)
-
-		code, strict := followFlags{}.exitCodeOf(c.summary), followFlags{failOn: "warning"}.exitCodeOf(c.summary)
-		if out.String() != c.line || code != c.code || strict != c.strict {
-			t.Errorf("got %q, %v and %v with --fail-on; want %q, %v and %v", &out, code, strict, c.line, c.code, c.strict)
 		}
 	}
 }

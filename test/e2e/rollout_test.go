@@ -49,7 +49,7 @@ func TestFollowCommand(t *testing.T) {
 		out, said, code := testcluster.Fathom(t, recorder.Env(t, c), append([]string{"follow", "-n", ns, "-o", "json", "--settle", "1s"}, args...)...)
 		lines := strings.Split(strings.TrimSpace(out), "\n")
 
-		var end rollout.Step
+		var end struct{ Outcome rollout.Outcome }
 		if err := json.Unmarshal([]byte(lines[len(lines)-1]), &end); err != nil || end.Outcome != want || code != wantCode {
 			t.Errorf("%v: exit %d, want %d and %s:\n%s%s", args, code, wantCode, want, out, said)
 		}
