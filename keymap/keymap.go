@@ -77,7 +77,6 @@ type Map struct {
 	bindings []Binding
 	byKey    map[Scope]map[string]int // index in bindings
 	own      map[Scope]map[string]int // the same for the user's keys, which come first
-	borrowed map[Scope]map[string]int // the user's keys for actions outside their own view, which come second
 	notices  []string
 }
 
@@ -171,7 +170,7 @@ func (m *Map) KeyOf(scope Scope, in Intent) string {
 
 // index is like Lookup, but returns the index of the binding, or -1.
 func (m *Map) index(scopes []Scope, key string) int {
-	for _, keys := range [...]map[Scope]map[string]int{m.own, m.borrowed, m.byKey} {
+	for _, keys := range [...]map[Scope]map[string]int{m.own, m.byKey} {
 		for _, s := range scopes {
 			if i, ok := keys[s][key]; ok {
 				return i

@@ -1,7 +1,6 @@
 package keymap
 
 import (
-	_ "embed"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,7 +16,7 @@ type Own struct {
 // With returns the map with the user's keys added to the bindings whose names they give. stacks are as for [New].
 // One key for two actions is a notice and no error, because any release may bring the two into one view.
 func (m *Map) With(own []Own, stacks [][]Scope) (*Map, error) {
-	with := &Map{bindings: m.Bindings(), byKey: m.byKey, own: map[Scope]map[string]int{}, borrowed: map[Scope]map[string]int{}}
+	with := &Map{bindings: m.Bindings(), byKey: m.byKey, own: map[Scope]map[string]int{}}
 	for _, o := range own {
 		if err := with.add(o, stacks); err != nil {
 			return nil, fmt.Errorf("%s: %w", o.At, err)
@@ -46,21 +45,8 @@ func wayOut(b Binding, key string) bool {
 	return b.Scope == Global && slices.Contains([]string{":", "esc", "q", "ctrl+c"}, key) || b.Scope == Terminal && key == "ctrl+]"
 }
 
-// established are the default keys that k9s' hotkeys and plugins have always given way to: a scope and its keys on each
-// line. Keys that fathom gets later are not added, so that they take none that somebody already uses.
-//
-//go:embed established.txt
-var established string
-
-// Keeps reports whether a binding keeps a key that a hotkey or a plugin wants. override is as in k9s.
-func (m *Map) Keeps(b Binding, key string, override bool) bool {
-	if override {
-		return wayOut(b, key)
-	}
-	_, keys, _ := strings.Cut(established, "\n"+string(b.Scope)+"\t")
-	keys, _, _ = strings.Cut(keys, "\n")
-	return m.isOwn(b.Scope, key) || slices.Contains(strings.Fields(keys), key)
-}
+// Keeps reports whether a binding keeps a key that a hotkey or a plugin wants: it is a way out, or the user has bound it.
+func (m *Map) Keeps(b Binding, key string) bool { return wayOut(b, key) || m.isOwn(b.Scope, key) }
 
 // Bound returns the bindings that have a key in any view.
 func (m *Map) Bound(key string) []Binding {
@@ -87,7 +73,7 @@ func (m *Map) Free(key string) error {
 		return fmt.Errorf("%q is not a valid key; examples: x, X, ctrl+x, f5", key)
 	}
 	for _, b := range m.Bound(key) {
-		if m.isOwn(b.Scope, key) || wayOut(b, key) {
+		if m.Keeps(b, key) {
 			return fmt.Errorf("%s is already bound to %s (%s)", key, b.Intent, b.Help)
 		}
 	}
@@ -139,33 +125,18 @@ func (m *Map) add(o Own, stacks [][]Scope) error {
 
 func (m *Map) isOwn(scope Scope, key string) bool {
 	_, own := m.own[scope][key]
-	_, borrowed := m.borrowed[scope][key]
-
-	return own || borrowed
+	return own
 }
 
-// claim gives a user's key to a binding, unless an earlier one of the same scope and rank has it.
+// claim gives a user's key to a binding, unless an earlier one of the same scope has it.
 func (m *Map) claim(binding int, key string) {
-	b, claims := m.bindings[binding], m.own
-	if m.isBorrowed(b) {
-		claims = m.borrowed
+	scope := m.bindings[binding].Scope
+	if m.own[scope] == nil {
+		m.own[scope] = map[string]int{}
 	}
-
-	if claims[b.Scope] == nil {
-		claims[b.Scope] = map[string]int{}
+	if !m.isOwn(scope, key) {
+		m.own[scope][key] = binding
 	}
-	if _, taken := claims[b.Scope][key]; !taken {
-		claims[b.Scope][key] = binding
-	}
-}
-
-// isBorrowed reports whether a binding offers another view's action, as history does with timeline.revert. An action
-// is named after its first view, so a key that it shares elsewhere had the other meaning there first.
-func (m *Map) isBorrowed(b Binding) bool {
-	view, _, _ := strings.Cut(string(b.Intent), ".")
-	isInOwnView := func(other Binding) bool { return other.Intent == b.Intent && other.Scope == Scope(view) }
-
-	return !isInOwnView(b) && slices.ContainsFunc(m.bindings, isInOwnView)
 }
 
 // noteSharedKeys says which action runs where a user's key has two.

@@ -10,17 +10,17 @@ import (
 	"fathom/ui/pane"
 )
 
-// What the user has configured works by its key, unless fathom uses that, and always in the menu.
+// What the user has configured works by its key, unless that is a way out or an earlier one has it, and always in the menu.
 func TestExtras(t *testing.T) {
 	s := newScreen(t, 80, 24, theme.Options{})
 	var ran []string
-	extra := func(name, key string, instead bool) pane.Extra {
-		return pane.Extra{Name: name, Key: key, Help: "runs " + name, Group: "Plugins", Instead: instead, Do: func() tea.Cmd { ran = append(ran, name); return nil }}
+	extra := func(name, key string) pane.Extra {
+		return pane.Extra{Name: name, Key: key, Help: "runs " + name, Group: "Plugins", Do: func() tea.Cmd { ran = append(ran, name); return nil }}
 	}
 	s.press(";")
 	s.mustShow(t, "no plugin or hotkey is configured")
-	s.w.extras = []pane.Extra{extra("free", "Q", false), extra("taken", "j", false), extra("instead", "k", true), extra("again", "Q", false)}
-	s.press("Q", "j", "k")
+	s.w.extras = []pane.Extra{extra("free", "Q"), extra("taken", "esc"), extra("instead", "k"), extra("again", "Q")}
+	s.press("Q", "esc", "k")
 	if want := []string{"free", "instead"}; !slices.Equal(ran, want) {
 		t.Errorf("the keys ran %v, want %v", ran, want)
 	}

@@ -319,6 +319,9 @@ func (m *Model) commandIn(b binding, line string, failed func(error)) tea.Cmd {
 	if do := ownCommands[own]; do != nil {
 		return do(m)
 	}
+	if isPaletteCommand(own) {
+		return m.openPalette()
+	}
 	if word, arg, _ := strings.Cut(own, " "); word == "theme" {
 		if slices.Contains(m.o.Theme.Names(), arg) {
 			return m.useTheme(arg)
@@ -331,10 +334,6 @@ func (m *Model) commandIn(b binding, line string, failed func(error)) tea.Cmd {
 	}
 	slot := m.root.focusedSlot() // discovery may take a while
 	return m.retrying(func() (tea.Cmd, error) {
-		if isPaletteCommand(m.own(line)) { // only discovery tells whether a resource has that name
-			return m.openPalette(), nil
-		}
-
 		r, err := b.chosen.Resolve(line, b.namespace())
 		if err != nil {
 			return nil, err

@@ -208,8 +208,11 @@ func (c *Catalog) CanDo(in keymap.Intent) bool {
 // named implements [Env.Resource]. Without an API server, it knows the built-in resources, but not whether they are namespaced.
 func (c *Catalog) named(name string) (o pane.Object, namespaced, ok bool) {
 	v := c.viewCalled(name)
-	if c.resources.Load() != nil {
+	if rs := c.resources.Load(); rs != nil {
 		r, ok := c.resource(v, name)
+		if !ok { // only a resource can be meant, so a view's name does not hide it
+			r, ok = rs.Lookup(name)
+		}
 		return pane.Object{GVR: r.GVR(), Kind: r.Kind}, r.Namespaced, ok
 	}
 	if o.GVR.Resource = strings.ToLower(name); v != nil && len(v.On) == 1 {

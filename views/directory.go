@@ -85,6 +85,11 @@ func (c *Catalog) listCommands() (entries []pane.Named) {
 	return entries
 }
 
+// hides reports whether a word runs a command or opens a view, although a resource has that name.
+func (c *Catalog) hides(word string) bool {
+	return c.viewCalled(word) != nil || c.does(word) != nil || IsCommand(word)
+}
+
 // listResources returns the resources without a view of their own.
 func (c *Catalog) listResources() (entries []pane.Named) {
 	resources := c.resources.Load()
@@ -94,7 +99,7 @@ func (c *Catalog) listResources() (entries []pane.Named) {
 
 	taken := map[string]bool{}
 	claim := func(name string) bool {
-		free := !taken[name] && !isEstablished(name) && !c.isAlias(name) && isWord(name)
+		free := !taken[name] && !c.hides(name) && !c.isAlias(name) && isWord(name)
 		taken[name] = true
 		return free
 	}

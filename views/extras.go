@@ -36,7 +36,7 @@ type Program struct {
 // Extras implements pane.Extended: the user's hotkeys, and the plugins for the selected object.
 func (c *Catalog) Extras(p pane.Pane) (out []pane.Extra) {
 	for _, h := range c.env.HotKeys {
-		out = append(out, pane.Extra{Name: h.Name, Help: cmp.Or(h.Description, ":"+h.Command), Group: "Hotkeys", Key: k9s.Key(h.ShortCut), Instead: h.Override, Do: func() tea.Cmd {
+		out = append(out, pane.Extra{Name: h.Name, Help: cmp.Or(h.Description, ":"+h.Command), Group: "Hotkeys", Key: k9s.Key(h.ShortCut), Do: func() tea.Cmd {
 			line, err := c.vars(p).Expand(h.Command)
 			if err != nil {
 				return Toast(err.Error(), true)
@@ -53,7 +53,7 @@ func (c *Catalog) Extras(p pane.Pane) (out []pane.Extra) {
 		if !slices.ContainsFunc(x.Scopes, func(s string) bool { return s == "all" || slices.Contains(names, k9s.Command(strings.ToLower(s))) }) {
 			continue
 		}
-		out = append(out, pane.Extra{Name: x.Name, Help: firstLine(x.Description), Group: PluginGroup, Key: k9s.Key(x.ShortCut), Instead: x.Override, Do: func() tea.Cmd {
+		out = append(out, pane.Extra{Name: x.Name, Help: firstLine(x.Description), Group: PluginGroup, Key: k9s.Key(x.ShortCut), Do: func() tea.Cmd {
 			if err := c.env.WithoutAPI(); err != nil {
 				return Toast(err.Error(), true)
 			}

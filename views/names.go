@@ -1,46 +1,45 @@
 package views
 
 import (
-	_ "embed"
 	"slices"
 	"strings"
+
+	"fathom/watchers/etcd/codec"
 )
 
 // ownSuffix after the name of a view or a command always means fathom's own: "users.fathom". No custom resource can have such a name, because
 // its group must contain a dot.
 const ownSuffix = ".fathom"
 
-// established are the names that have always opened a view or run a command, whatever the cluster serves. Later names are not added, so
-// that they take none that somebody already uses for a resource.
-//
-//go:embed established.txt
-var established string
-
-func isEstablished(name string) bool { return strings.Contains(established, "\n"+name+"\n") }
-
 // own returns the name of fathom's view or command that a word stands for, if there is one. It returns "" if the word is a resource's, or
-// if that is not known yet.
+// if that is not known yet. A view's name and a command mean the same on every cluster. Only a view's other names yield to resources.
 func (c *Catalog) own(word string) string {
 	if name, ok := strings.CutSuffix(word, ownSuffix); ok {
 		return name
 	}
 	v, rs := c.find(word), c.resources.Load()
 	switch {
-	case c.env.Hub == nil, v != nil && c.env.OnlyEtcd():
+	case v == nil, c.env.Hub == nil, c.env.OnlyEtcd():
 		return word
-	case word == "apiserver" && c.env.HasNamedAuditLog(): // Calico and OpenShift have a CRD of that name
-		return word
-	case v != nil && slices.Contains(v.Taken, word):
+	case slices.Contains(v.Taken, word):
 		return ""
-	case isEstablished(word), rs == nil && (c.failure.Load() != nil || c.env.Hub.APIHealth().Down):
+	case word == v.Name, v.keepsAliases(), rs == nil && (c.failure.Load() != nil || c.env.Hub.APIHealth().Down):
 		return word
 	case rs == nil:
 		return ""
 	}
-	if r, served := rs.Lookup(word); served && (v == nil || c.find(r.FullName()) != v) { // and the view is not the list of that resource
+	if r, served := rs.Lookup(word); served && c.find(r.FullName()) != v { // and the view is not the list of that resource
 		return ""
 	}
 	return word
+}
+
+// keepsAliases reports whether all of a view's names open it without discovery. As in kubectl, the short names of built-in resources
+// precede those of CRDs, and leaving a context must not wait for its API server.
+func (v *View) keepsAliases() bool {
+	_, isBuiltIn := codec.GroupOf(v.Name)
+
+	return isBuiltIn && !v.Etcd || v.Name == "contexts"
 }
 
 // Own returns a line as a command of fathom's own, or "" if it begins with an alias or the name of a resource.

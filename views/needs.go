@@ -179,7 +179,7 @@ func (v *View) open(env *Env, r pane.Ref) (pane.Pane, error) {
 	case v.Object || r.Object.GVR.Resource != "":
 		return nil, err
 	case v.Etcd && env.Lacks(APIServer) == nil:
-		return Unavailable(env, r, err.Error()+". Without etcd, :apiserver.fathom etcd shows its latency, size and object counts"), nil
+		return Unavailable(env, r, err.Error()+". Without etcd, :apiserver etcd shows its latency, size and object counts"), nil
 	default:
 		return Unavailable(env, r, err.Error()), nil
 	}

@@ -86,13 +86,10 @@ type View struct {
 
 // Command returns the command that opens the view whatever resources the cluster has, without the ":".
 func (v *View) Command() string {
-	switch {
-	case isEstablished(v.Name):
-		return v.Name
-	case v.Etcd:
+	if slices.Contains(v.Taken, v.Name) {
 		return "etcd " + v.Name
 	}
-	return v.Name + ownSuffix
+	return v.Name
 }
 
 // isCalled reports whether a word is one of its names.

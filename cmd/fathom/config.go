@@ -187,9 +187,6 @@ func (c *config) parse(data []byte, cmd *cobra.Command) error {
 	}
 	for _, e := range c.Filters {
 		_, err := filter.ParseRows(strings.TrimPrefix(e.Value.Value, "/"))
-		if _, slip := errors.AsType[filter.Slip](err); slip { // released versions accept it, so it is refused only when it is used
-			err = nil
-		}
 		if err != nil || strings.ContainsFunc(e.Name, unicode.IsSpace) {
 			return c.errorf(e.Line, "invalid filter %s: %v", e.Name, cmp.Or(err, errors.New("the name contains a space")))
 		}
@@ -205,7 +202,7 @@ func (c *config) parse(data []byte, cmd *cobra.Command) error {
 		if err := c.keyMap.Free(e.Name); err != nil {
 			return c.errorf(e.Line, "%v", err)
 		}
-		c.hotKeys = append(c.hotKeys, k9s.HotKey{Name: e.Name, ShortCut: e.Name, Override: true, Command: strings.TrimLeft(e.Value.Value, ": ")})
+		c.hotKeys = append(c.hotKeys, k9s.HotKey{Name: e.Name, ShortCut: e.Name, Command: strings.TrimLeft(e.Value.Value, ": ")})
 	}
 	for _, e := range c.Views {
 		name, _, _ := strings.Cut(e.Name, "@")

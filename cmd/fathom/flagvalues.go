@@ -124,9 +124,6 @@ func (c *config) variables(cmd *cobra.Command) error {
 		case value == "":
 			continue
 		default:
-			if _, err := settings.ParseBool(value); err != nil && name == "no-sync-output" { // as released: any value means on
-				value = "true"
-			}
 			if err := fl.Value.Set(value); err != nil {
 				return usageError{fmt.Errorf("%s: invalid value %q: %w", variable(name), value, err)}
 			}

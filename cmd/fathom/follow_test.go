@@ -1,7 +1,6 @@
 package main
 
 import (
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -41,28 +40,6 @@ func TestFollowArguments(t *testing.T) {
 
 		if got != want {
 			t.Errorf("%q: got %s, want %s", line, got, want)
-		}
-	}
-}
-
-func TestAliasCalledFollowStillOpens(t *testing.T) {
-	for _, c := range []struct{ config, line, want string }{
-		{"aliases: {follow: logs}", "follow", "fathom"},
-		{"aliases: {follow: logs}", "-n shop follow deploy/web --fresh", "fathom"},
-		{"aliases: {forecast: capacity}", "forecast", "fathom"},
-		{"layouts: {forecast: [pods]}", "forecast -f k8s", "forecast"},
-		{"layouts: {follow: [pods]}", "follow", "fathom"},
-		{"aliases: {follow: logs}", "follow deploy/web --timeout 5m", "follow"},
-		{"aliases: {other: logs}", "follow deploy/web", "follow"},
-	} {
-		file := filepath.Join(t.TempDir(), "config.yaml")
-		writeTestFile(t, file, "k9s: none\n"+c.config)
-
-		root, args := newRoot(), append(strings.Fields(c.line), "--config", file)
-		yieldToAlias(root, args)
-
-		if cmd, _, err := root.Find(args); err != nil || cmd.Name() != c.want {
-			t.Errorf("%s with %s runs %s (%v), want %s", c.line, c.config, cmd.Name(), err, c.want)
 		}
 	}
 }

@@ -30,7 +30,7 @@ func findView(args []string) (views.View, bool) {
 		if v.Rest || ofEtcd && !v.Etcd || !ofEtcd && slices.Contains(v.Taken, name) {
 			continue
 		}
-		if v.Name == name || v.Command() == name || slices.Contains(v.Aliases, name) {
+		if v.Name == strings.TrimSuffix(name, ".fathom") || slices.Contains(v.Aliases, name) {
 			return v, true
 		}
 	}
@@ -48,7 +48,7 @@ func viewUsage(cmd *cobra.Command, v views.View) string {
 		return "  Open it from an object's row in the dashboard, where ? lists the keys."
 	}
 
-	name := strings.TrimSuffix(v.Command(), ".fathom") // only needed where a CRD has the same name
+	name := v.Command()
 	typed := name
 	if v.Arg != nil || v.Object {
 		typed += " [ARGUMENTS]"

@@ -33,7 +33,6 @@ func execute(args []string) int {
 	f := newFlags()
 	defer f.closeDemo()
 	cmd := rootOf(f)
-	yieldToAlias(cmd, args)
 	cmd.SetArgs(args)
 	cmd.SetOut(stdout)
 	err := cmp.Or(cmd.Execute(), f.endRequestLog())

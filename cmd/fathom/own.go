@@ -46,6 +46,7 @@ func replaced(s k9s.Settings, all []views.View, keys *keymap.Map) (notices []str
 	called := func(name string) int {
 		return slices.IndexFunc(all, func(v views.View) bool { return !v.Rest && (v.Name == name || slices.Contains(v.Aliases, name)) })
 	}
+	root := newRoot()
 	for _, word := range slices.Sorted(maps.Keys(s.Aliases)) {
 		target, _, _ := strings.Cut(strings.ToLower(s.Aliases[word]), " ")
 		target, _, _ = strings.Cut(target, ".")
@@ -55,19 +56,24 @@ func replaced(s k9s.Settings, all []views.View, keys *keymap.Map) (notices []str
 		if view || command || ui.IsCommand(word) || views.IsCommand(word) {
 			notices = append(notices, fmt.Sprintf(`:%s is your alias for :%s; for the built-in command, use :\%s`, word, s.Aliases[word], word))
 		}
+		if subcommand, _, _ := root.Find([]string{word}); subcommand.HasParent() {
+			notices = append(notices, fmt.Sprintf("fathom %s is a command; for your alias, use fathom -c %[1]s", word))
+		}
 	}
 	notices = append(notices, keys.Notices()...)
-	take := func(key, whose string, override bool, in func(keymap.Scope) bool) {
-		lost := slices.DeleteFunc(keys.Bound(key), func(b keymap.Binding) bool { return keys.Keeps(b, key, override) || !in(b.Scope) })
-		if len(lost) > 0 {
-			notices = append(notices, keymap.Notice(key, whose, lost))
+	take := func(key, whose string, in func(keymap.Scope) bool) {
+		bound := slices.DeleteFunc(keys.Bound(key), func(b keymap.Binding) bool { return !in(b.Scope) })
+		if i := slices.IndexFunc(bound, func(b keymap.Binding) bool { return keys.Keeps(b, key) }); i >= 0 {
+			notices = append(notices, fmt.Sprintf("%s runs %s, not your %s, which ; lists", key, bound[i].Intent, whose))
+		} else if len(bound) > 0 {
+			notices = append(notices, keymap.Notice(key, whose, bound))
 		}
 	}
 	for _, h := range s.HotKeys {
-		take(k9s.Key(h.ShortCut), "hotkey for :"+h.Command, h.Override, func(keymap.Scope) bool { return true })
+		take(k9s.Key(h.ShortCut), "hotkey for :"+h.Command, func(keymap.Scope) bool { return true })
 	}
 	for _, p := range s.Plugins {
-		take(k9s.Key(p.ShortCut), "plugin "+p.Name, p.Override, func(scope keymap.Scope) bool {
+		take(k9s.Key(p.ShortCut), "plugin "+p.Name, func(scope keymap.Scope) bool {
 			name := cmp.Or(scope.Resource(), string(scope))
 			i := called(name)
 			return i < 0 && scope.Resource() == "" || slices.ContainsFunc(p.Scopes, func(s string) bool { return s == "all" || s == name || i >= 0 && called(s) == i })

@@ -17,9 +17,9 @@ import (
 	"fathom/views"
 )
 
-// A later release adds a view and keys that the user already has for something else.
-func TestUsersOwnWinOverLaterAdditions(t *testing.T) {
-	f, err := startWith(t, "k9s: none\naliases: {costs: pods -A, pods: pods -A | events, dp: deployments.apps}\nkeys: {pods.logs: f7}\nhotkeys: {f5: nodes}")
+// The user's names and keys win over built-in ones, and every clash has a notice.
+func TestUsersOwnWinOverBuiltInOnes(t *testing.T) {
+	f, err := startWith(t, "k9s: none\naliases: {costs: pods -A, follow: logs, pods: pods -A | events, dp: deployments.apps}\nkeys: {pods.logs: f7}\nhotkeys: {f5: nodes}")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,13 +40,17 @@ func TestUsersOwnWinOverLaterAdditions(t *testing.T) {
 		t.Errorf("f7 elsewhere is %s", b.Intent)
 	}
 	s := f.config.k9sIn(cluster.Identity{})
-	s.Plugins = []k9s.Plugin{{Name: "wins", ShortCut: "F6", Scopes: []string{"all"}}, {Name: "gives-way", ShortCut: "l", Scopes: []string{"pods"}}}
+	s.Plugins = []k9s.Plugin{{Name: "wins", ShortCut: "F6", Scopes: []string{"all"}}, {Name: "nodes", ShortCut: "o", Scopes: []string{"pods"}},
+		{Name: "gives-way", ShortCut: "F7", Scopes: []string{"pods"}}}
 	s = f.config.over(s)
 	want := []string{
 		`:costs is your alias for :pods -A; for the built-in command, use :\costs`,
+		"fathom follow is a command; for your alias, use fathom -c follow",
 		"f7 (your key for pods.logs) overrides the default binding for global.later-f7 (new)",
 		"f5 (your hotkey for :nodes) overrides the default binding for global.later-f5 (new)",
 		"f6 (your plugin wins) overrides the default binding for global.later-f6 (new)",
+		"o (your plugin nodes) overrides the default binding for pods.node (go to the pod's node)",
+		"f7 runs pods.logs, not your plugin gives-way, which ; lists",
 	}
 	if got := replaced(s, later, keys); !slices.Equal(got, want) {
 		t.Errorf("the notices are\n%s", strings.Join(got, "\n"))
@@ -69,6 +73,7 @@ func TestSettingsAreAlikeEverywhere(t *testing.T) {
 	for _, tt := range []struct{ name, written, want string }{
 		{"backup-dir", "~/my\\ backups", home + "/my backups"}, {"work-dir", `"~/a b"`, home + "/a b"},
 		{"no-sync-output", "0", "false"}, {"no-sync-output", "true", "true"}, {"read-only", "Yes", "true"}, {"mouse", "off", "false"}, {"ascii", "maybe", ""},
+		{"no-sync-output", "enabled", ""},
 	} {
 		for _, way := range []string{"flag", "variable", "file"} {
 			t.Run(way, func(t *testing.T) {
@@ -116,9 +121,8 @@ func TestFormsOfTheConfiguration(t *testing.T) {
 	}
 }
 
-func TestWhatAReleaseAcceptedStillStarts(t *testing.T) {
-	t.Setenv("FATHOM_NO_SYNC_OUTPUT", "enabled")
-	if f, err := startWith(t, "filters: {bad: status=Error|status=CrashLoopBackOff, many: 5<restarts}"); err != nil || !f.noSync {
-		t.Errorf("no synchronized output: %t; %v", f.noSync, err)
+func TestAFilterThatCannotWorkIsRefusedAtTheStart(t *testing.T) {
+	if _, err := startWith(t, "filters: {many: 5<restarts}"); err == nil || !strings.Contains(err.Error(), "put the column name first") {
+		t.Errorf("got %v", err)
 	}
 }

@@ -36,7 +36,7 @@ func TestEveryViewIsDocumented(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, v := range app.Views() {
-		if v.Help != "" && !strings.Contains(string(data), "`:"+strings.TrimSuffix(v.Command(), ".fathom")) {
+		if v.Help != "" && !strings.Contains(string(data), "`:"+v.Command()) {
 			t.Errorf("docs/reference/views.md does not have :%s (%s)", v.Command(), v.Help)
 		}
 	}

@@ -10,22 +10,22 @@ import (
 	"fathom/keymap"
 )
 
-// In 0.3.0, history had no timeline.revert.
-func TestSharedKeyKeepsItsMeaningInEachView(t *testing.T) {
-	for _, keys := range []string{"timeline.revert: U, history.unfold: U", "history.unfold: U, timeline.revert: U"} {
+func TestTheFirstOfTwoActionsGetsASharedKey(t *testing.T) {
+	for keys, want := range map[string]keymap.Intent{
+		"timeline.revert: U, history.unfold: U": "timeline.revert",
+		"history.unfold: U, timeline.revert: U": "history.unfold",
+	} {
 		f, err := startWith(t, "keys: {"+keys+"}")
 		if err != nil {
 			t.Fatal(err)
 		}
 
-		for view, want := range map[keymap.Scope]keymap.Intent{"timeline": "timeline.revert", "history": "history.unfold"} {
-			if b, _ := f.config.keyMap.Lookup([]keymap.Scope{view}, "U"); b.Intent != want {
-				t.Errorf("%s: U in %s runs %s", keys, view, b.Intent)
-			}
+		if b, _ := f.config.keyMap.Lookup([]keymap.Scope{"history"}, "U"); b.Intent != want {
+			t.Errorf("%s: U in history runs %s", keys, b.Intent)
 		}
 
-		const notice = "U is your key for both history.unfold and timeline.revert; where both apply, it runs history.unfold"
-		if got := f.config.keyMap.Notices(); !slices.Contains(got, notice) {
+		namesWinner := func(notice string) bool { return strings.HasSuffix(notice, "where both apply, it runs "+string(want)) }
+		if got := f.config.keyMap.Notices(); !slices.ContainsFunc(got, namesWinner) {
 			t.Errorf("%s: %q", keys, got)
 		}
 	}

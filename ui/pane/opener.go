@@ -72,9 +72,7 @@ type Extra struct {
 	Help  string
 	Group string // its heading in the help and in the menu
 	Key   string // empty if it has none
-	// Instead allows its key to replace one of fathom's.
-	Instead bool
-	Do      func() tea.Cmd
+	Do    func() tea.Cmd
 }
 
 // Extended is an [Opener] with extras. It returns those that apply to what is selected in a pane.

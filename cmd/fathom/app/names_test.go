@@ -61,39 +61,43 @@ func opens(t *testing.T, c *views.Catalog, want map[string]string) {
 	}
 }
 
-func TestResourcesKeepTheirNames(t *testing.T) {
+// A view's name and a command mean the same on every cluster. A view's other names yield to resources.
+func TestClashingNames(t *testing.T) {
 	const certs, users = "certificates.cert-manager.io", "users.user.openshift.io"
 	c := serving(t,
 		cluster.Resource{Name: "certificates", Singular: "certificate", ShortNames: []string{"cert"}, Group: "cert-manager.io"},
 		cluster.Resource{Name: "users", Singular: "user", Group: "user.openshift.io"},
 		cluster.Resource{Name: "promotions", ShortNames: []string{"promote"}, Group: "example.io"},
 		cluster.Resource{Name: "gateways", ShortNames: []string{"gtw"}, Group: "gateway.networking.k8s.io"},
-		cluster.Resource{Name: "revisions", Group: "serving.knative.dev"},
-		cluster.Resource{Name: "faults", ShortNames: []string{"split"}, Group: "example.io"})
+		cluster.Resource{Name: "applications", ShortNames: []string{"app", "apps"}, Group: "argoproj.io"},
+		cluster.Resource{Name: "faults", ShortNames: []string{"split", "po", "ctx"}, Group: "example.io"})
 	opens(t, c, map[string]string{
-		"certificates": certs, "certificate": certs, "Cert": certs, `\cert`: certs, "tls": "certificates",
+		"certificates": "certificates", certs: certs, "certificate": certs, "Cert": certs, `\cert`: certs, "tls": "certificates",
 		"certificates.fathom": "certificates", "cert.fathom -A": "certificates",
-		"users": users, "user": users, "users.fathom": "users", "etcd users": "users", "auth": "users",
-		"promote": "promotions.example.io", "revisions": "revisions.serving.knative.dev",
+		"users": "users", users: users, "user": users, "user.fathom": "users", "etcd user": "users", "auth": "users",
+		"apps": "apps", "app": "applications.argoproj.io", "applications": "applications.argoproj.io",
 		"gateways": "gateways", "gtw": "gateways", // the view is the list of that resource
-		"faults": "faults", "faults.fathom": "faults", // as it was released
+		"faults": "faults", "faults.example.io": "faults.example.io", "po": "pods", "ctx": "contexts",
 	})
-	if c.Carry("promote", "") != nil || c.Carry("promote.fathom", "") == nil {
-		t.Error(":promote is the resource, and :promote.fathom the command")
+	if c.Carry("promote", "") == nil || c.Carry("promotions", "") != nil {
+		t.Error(":promote is the command, and :promotions the resource")
 	}
-	for line, want := range map[string]string{"promote x": "", "promote.fathom x": "promote x", "split": "split", `\split`: "split"} {
+	if r, err := c.Resolve("yaml users/ada", ""); err != nil || r.Object.GVR.Group != "user.openshift.io" {
+		t.Errorf("the view hides the resource in an argument: %+v, %v", r, err)
+	}
+	for line, want := range map[string]string{"cert x": "", "cert.fathom x": "cert x", "split": "split", `\split`: "split"} {
 		if got := c.Own(line); got != want {
 			t.Errorf("the screen takes :%s for %q; want %q", line, got, want)
 		}
 	}
 	for typed, want := range map[string][]string{
-		"certi": {"certificates.fathom", "certificates"}, "user": {"users", "etcd users"}, "promot": {"promote.fathom", "promotions"},
+		"certi": {"certificates", certs}, "user": {"users", users}, "promot": {"promote", "promotions"},
 	} {
 		if got, _ := c.Complete(typed); !slices.Equal(got, want) {
 			t.Errorf(":%s is completed to %q; want %q", typed, got, want)
 		}
 	}
-	if !lists(c, "certificates.fathom", "when they expire") {
+	if !lists(c, "certificates", "when they expire") {
 		t.Errorf("the help does not say how to open the view: %v", c.Views())
 	}
 }
@@ -104,7 +108,7 @@ func TestViewsHaveTheNamesThatAreFree(t *testing.T) {
 	if c.Carry("promote", "") == nil {
 		t.Error(":promote does nothing")
 	}
-	if r, _ := c.Resolve("cert shop", ""); r.Command != "certificates.fathom shop" {
+	if r, _ := c.Resolve("cert shop", ""); r.Command != "certificates shop" {
 		t.Errorf("it is remembered as :%s, which a resource may take", r.Command)
 	}
 }
@@ -122,9 +126,9 @@ func TestNamesWaitForDiscovery(t *testing.T) {
 	if _, err := c.Resolve("cert", ""); err == nil || !strings.Contains(err.Error(), "cert.fathom") {
 		t.Errorf(":cert, before the answer: %v", err)
 	}
-	opens(t, c, map[string]string{"cert.fathom": "certificates", "etcd users": "users", "pods": "pods"})
+	opens(t, c, map[string]string{"cert.fathom": "certificates", "certificates": "certificates", "users": "users", "po": "pods", "ctx": "contexts"})
 	close(fail)
-	for end := time.Now().Add(time.Minute); c.Own("users") == "" && time.Now().Before(end); {
+	for end := time.Now().Add(time.Minute); c.Own("user") == "" && time.Now().Before(end); {
 		time.Sleep(time.Millisecond)
 	}
 	opens(t, c, map[string]string{"cert": "certificates", "users": "users"})

@@ -131,13 +131,13 @@ func TestPaletteGetsResourcesAfterDiscovery(t *testing.T) {
 	mustShow(t, m, "▸ :networkpolicies")
 }
 
-func TestResourceNamedAliasesWins(t *testing.T) {
+func TestResourceNamedAliasesOpensWithItsGroup(t *testing.T) {
 	m := screenOf(t, serving(t, cluster.Resource{Name: "aliases", Group: "kms.example.io", Version: "v1"}), 80, "pods")
 
-	m.Update(pane.CommandMsg{Line: "aliases"})
+	m.Update(pane.CommandMsg{Line: "aliases.kms.example.io"})
 	mustShow(t, m, "─ aliases")
 
-	m.Update(pane.CommandMsg{Line: "aliases.fathom"})
+	m.Update(pane.CommandMsg{Line: "aliases"})
 	mustShow(t, m, "─ palette")
 }
 

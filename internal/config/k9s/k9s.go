@@ -34,7 +34,7 @@ type Read struct{ File, What string }
 type HotKey struct {
 	Name        string `yaml:"-"`
 	ShortCut    string `yaml:"shortCut"`
-	Override    bool   `yaml:"override"`
+	Override    bool   `yaml:"override"` // has no effect: the user's key always wins
 	Description string `yaml:"description"`
 	Command     string `yaml:"command"`
 	KeepHistory bool   `yaml:"keepHistory"` // fathom always does
@@ -44,7 +44,7 @@ type HotKey struct {
 type Plugin struct {
 	Name            string   `yaml:"-"`
 	ShortCut        string   `yaml:"shortCut"`
-	Override        bool     `yaml:"override"`
+	Override        bool     `yaml:"override"` // has no effect: the user's key always wins
 	Scopes          []string `yaml:"scopes"`
 	Description     string   `yaml:"description"`
 	Command         string   `yaml:"command"`
