@@ -60,10 +60,6 @@ const (
 // Print opens a view, waits until its source has answered or ctx ends, and writes its content. If columns are given, it writes only
 // these. After a server error or a timeout, it writes what it has, and returns an error.
 func Print(ctx context.Context, p pane.Pane, f Format, w io.Writer, columns ...string) error {
-	if optional, ok := p.(optionalPrinter); ok {
-		p = optional.ForPrint()
-	}
-
 	pr, ok := p.(Printer)
 	if !ok {
 		return fmt.Errorf("view %s is only available in the dashboard", p.Ref().View)
@@ -142,11 +138,7 @@ func (p *Printed) Select(names []string) error {
 		if slices.Contains(p.Keys, name) {
 			c = column{slices.Index(p.Keys, name), -1}
 		}
-		switch renamed := slices.IndexFunc(p.Titles, func(title string) bool { return same(FormerTitles[title]) }); {
-		case c.key < 0 && c.title < 0 && renamed >= 0 && name != "":
-			was := FormerTitles[p.Titles[renamed]]
-			cols[i], keys[i], titles[i] = column{-1, renamed}, LowerCamel(was), was
-			continue
+		switch {
 		case c.key < 0 && c.title < 0:
 			return fmt.Errorf("no column %s. Columns: %s. In JSON: %s", name, strings.Join(p.Titles, ", "), strings.Join(p.Keys, ", "))
 		case c.key < 0:
@@ -181,9 +173,6 @@ func (p *Printed) Select(names []string) error {
 	p.Keys, p.Titles = keys, titles
 	return nil
 }
-
-// optionalPrinter is a pane that prints something else than it shows. ForPrint returns that Printer.
-type optionalPrinter interface{ ForPrint() pane.Pane }
 
 // allReader is a pane that reads one page at a time for the screen. For print, it reads everything.
 type allReader interface{ ReadAll() tea.Cmd }
@@ -378,6 +367,3 @@ func LowerCamel(s string) string {
 	}
 	return strings.Join(words, "")
 }
-
-// FormerTitles are what columns were called in earlier releases, by their titles. Configurations, filters and --columns take both.
-var FormerTitles = map[string]string{"SOURCE": "KNOWN FROM", "SUMMARY": "WHAT SHOULD HOLD"}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 
 	"fathom/internal/safe"
@@ -30,6 +31,7 @@ func (p *Printed) writeCSV(w io.Writer) error {
 		return spreadsheet.WriteCSV(w, p.fieldRecords())
 	}
 
+	verdict := slices.Index(p.Keys, "verdict")
 	records := make([][]string, 1+len(p.Rows))
 	for column, title := range p.Titles {
 		if graphColumns[title] {
@@ -38,7 +40,11 @@ func (p *Printed) writeCSV(w io.Writer) error {
 
 		records[0] = append(records[0], safe.String(title).String())
 		for i, row := range p.Rows {
-			records[i+1] = append(records[i+1], safe.String(plainValue(title, row[column])).String())
+			cell := plainValue(title, row[column])
+			if title == "VERDICT" && verdict >= 0 { // without the remark that a table has after it
+				cell = CellText(p.Values[i][verdict])
+			}
+			records[i+1] = append(records[i+1], safe.String(cell).String())
 		}
 	}
 

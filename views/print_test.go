@@ -52,7 +52,6 @@ func TestPrintOnlySomeColumns(t *testing.T) {
 		{"NAME,RESTARTS", "NAME  RESTARTS\nweb   3 (5m ago)\n", `[{"name":"web","restarts":3}]`},
 		{"createdat,restarts", "createdAt   restarts\n2026-12-01  3\n", `[{"createdAt":"2026-12-01","restarts":3}]`},
 		{"First Key", "FIRST KEY\nk\n", `[{"firstKey":"k"}]`},
-		{"known from", "KNOWN FROM\netcd\n", `[{"knownFrom":"etcd"}]`},
 	} {
 		for f, want := range map[Format]string{TableFormat: x.table, JSONFormat: x.json} {
 			p := pods()

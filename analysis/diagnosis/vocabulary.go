@@ -68,6 +68,11 @@ func Judged(of kinds.Resource) bool { return engine.Judged(of) }
 // PodHealth returns the verdict on a pod without its cause. That follows from the row alone, so it is not stored.
 func PodHealth(p *kinds.PodRow, now time.Time) finding.Verdict { return podrules.PodHealth(p, now) }
 
+// PodCause returns the cause that a faulty pod's own status gives. Its events and its node may lead to a deeper one.
+func PodCause(p *kinds.PodRow, now time.Time) string {
+	return podrules.PodReason(rules.NewIndex(nil), p, now).Cause
+}
+
 // OfNode returns the verdict on a node, which follows from its row alone.
 func OfNode(n *kinds.NodeRow, now time.Time) finding.Verdict { return podrules.OfNode(n, now) }
 

@@ -207,8 +207,7 @@ func (s *storage) follow(c *claim, verdict finding.Verdict, pods []*attach.Pod) 
 
 	unused := len(pods) == 0 && !s.podsUnread(c.Namespace)
 	switch {
-	case c.pending:
-		r.Cause = s.wordForPending(c, verdict, pods)
+	case c.pending: // its verdict says why
 	case c.status.AllocatedResourceStatuses[corev1.ResourceStorage] == corev1.PersistentVolumeClaimNodeResizePending && unused:
 		r.Why += " Start a pod that mounts the PVC to finish the resize."
 	case r.Health == finding.Fine && unused:
@@ -228,25 +227,6 @@ func (s *storage) follow(c *claim, verdict finding.Verdict, pods []*attach.Pod) 
 	}
 
 	return r
-}
-
-// wordForPending returns this view's word for the state. The list of PVCs has others, and scripts may rely on both.
-func (s *storage) wordForPending(c *claim, verdict finding.Verdict, pods []*attach.Pod) string {
-	isClassAbsent := c.class != "" && s.classes[c.class] == nil && !s.Unread(classes)
-	isUnbound := verdict.Cause == diagnosis.Volume || verdict.Cause == ""
-
-	switch {
-	case verdict.Health == finding.Resting && len(pods) == 0:
-		return "waits for a pod"
-	case verdict.Health == finding.Resting:
-		return "waits for a node"
-	case verdict.Health == finding.Unknown && verdict.Cause == "":
-		return "no volume yet"
-	case isUnbound && !isClassAbsent:
-		return "no volume"
-	default:
-		return verdict.Cause
-	}
 }
 
 // gapOf says what could not be read and may hide a fault of a bound PVC, or returns "".

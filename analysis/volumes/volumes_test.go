@@ -48,7 +48,7 @@ func TestClaims(t *testing.T) {
 		"down no driver CSI driver ebs is not registered on node d":                          {gp2, pod("db", "d", waits)},
 		"down no node Pod db is unschedulable: the volume requires a node with zone in [b].": {gp2, unplaced("db", "had volume node affinity conflict")},
 		"down no node Pod new": {gp2, unplaced("new", "didn't match PersistentVolume's node affinity")},
-		"down no volume The PVC is not bound yet. Provisioner ebs.csi.aws.com reports no": {late, unbound("volume.kubernetes.io/selected-node: a, volume.kubernetes.io/storage-provisioner: ebs.csi.aws.com")},
+		"down volume The PVC is not bound yet. Provisioner ebs.csi.aws.com reports no": {late, unbound("volume.kubernetes.io/selected-node: a, volume.kubernetes.io/storage-provisioner: ebs.csi.aws.com")},
 		"progressing no driver": {pod("db", "c", waits), `{apiVersion: v1, kind: Node, metadata: {name: c, creationTimestamp: "` + time.Now().Add(time.Hour).Format(time.RFC3339) + `"}}`},
 
 		"fine  ":                 {pod("db", "a", "phase: Running"), attached("pv", "a", "attached: true")},
@@ -57,8 +57,8 @@ func TestClaims(t *testing.T) {
 		"down not attached CSI driver ebs has not": {pod("db", "a", waits), attached("pv", "a", "attached: false")},
 		"down no scheduler Pod db sets":            {late, unbound(""), pod("db", "a", waits)},
 		"fine unused ":                             nil,
-		"resting waits for a node Pod db":          {late, unbound(""), pod("db", "", waits)},
-		"down no volume The PVC is not bound yet. The provisioner for StorageClass gp3 reports no": {late, unbound("volume.kubernetes.io/selected-node: a"), pod("db", "", waits)},
+		"resting no pod yet Pod db":          {late, unbound(""), pod("db", "", waits)},
+		"down volume The PVC is not bound yet. The provisioner for StorageClass gp3 reports no": {late, unbound("volume.kubernetes.io/selected-node: a"), pod("db", "", waits)},
 		"down on another node Pod new needs the volume on node a, but it is still attached to b and used by pod old. Node b is unreachable": {pod("new", "a", waits), pod("old", "b", "phase: Running"),
 			attached("pv", "b", "attached: true"), `{apiVersion: v1, kind: Node, metadata: {name: b}, status: {conditions: [{type: Ready, status: Unknown}]}}`},
 		"down no driver CSI driver ebs is not registered on node c": {pod("db", "c", waits)},
@@ -117,7 +117,7 @@ func TestAVolumeOnAnotherNodeExplainsItsPod(t *testing.T) {
 
 // The role view may not read storage classes, and most classes make a volume only for a pod.
 func TestAViewerSeesNoFaultInAClaimThatWaits(t *testing.T) {
-	for annotations, want := range map[string]string{"": "unknown no volume yet", "volume.kubernetes.io/storage-provisioner: ebs": "down no volume"} {
+	for annotations, want := range map[string]string{"": "unknown ", "volume.kubernetes.io/storage-provisioner: ebs": "down volume"} {
 		o := testorigin.New().PutYAML(t, `{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data, namespace: x, annotations: {`+annotations+`}},
 			spec: {storageClassName: gp3}, status: {phase: Pending}}`)
 		o.Deny(kinds.Resource{GVR: storagev1.SchemeGroupVersion.WithResource("storageclasses"), Kind: "StorageClass"})

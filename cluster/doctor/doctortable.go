@@ -67,7 +67,7 @@ func (r Report) sections() []section {
 	if len(r.Certificates) > 0 {
 		s := section{rows: [][]string{{"CERTIFICATE", "WHERE", "EXPIRES", "DAYS LEFT", "STATUS"}}}
 		for _, c := range r.Certificates {
-			s.row(cmp.Or(certificateLabels[c.Use], c.Use), c.Source, c.NotAfter.UTC().Format(time.DateOnly), fmt.Sprint(c.DaysLeft), c.Status)
+			s.row(c.Use, c.Source, c.NotAfter.UTC().Format(time.DateOnly), fmt.Sprint(c.DaysLeft), c.Status)
 		}
 		all = append(all, s)
 	}
@@ -175,9 +175,3 @@ func (a AccessReport) answer() string {
 }
 
 func latency(ms float64) string { return fmt.Sprintf("%.1f ms", ms) }
-
-// certificateLabels are for the table. In JSON, "use" keeps its released values.
-var certificateLabels = map[string]string{
-	"certificate of the API server": "API server certificate",
-	"certificate of etcd":           "etcd server certificate",
-}

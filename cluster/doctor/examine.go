@@ -111,7 +111,7 @@ func (d *doctor) greet(ctx context.Context, k *cluster.Kube) error {
 	}
 	defer res.Body.Close()
 	if res.TLS != nil && len(res.TLS.PeerCertificates) > 0 {
-		d.cert("certificate of the API server", res.Request.URL.Host, res.TLS.PeerCertificates[0])
+		d.cert("API server certificate", res.Request.URL.Host, res.TLS.PeerCertificates[0])
 	}
 	if res.StatusCode == http.StatusUnauthorized {
 		return k.Probe(ctx) // for the server's own error message
@@ -146,7 +146,7 @@ func (d *doctor) endpoint(ctx context.Context, m *cluster.Member, known []*pb.Me
 	state, err := e.Handshake(hctx, m.Endpoint)
 	cancel()
 	if state != nil && len(state.PeerCertificates) > 0 {
-		d.cert("certificate of etcd", m.Endpoint, state.PeerCertificates[0])
+		d.cert("etcd server certificate", m.Endpoint, state.PeerCertificates[0])
 	}
 	if err != nil {
 		r.Denied = cluster.FailureOf(err) == cluster.LoginNeeded // it has answered, and wants another client certificate

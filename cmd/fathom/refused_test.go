@@ -31,7 +31,7 @@ func TestRefusedConnectionIsCalledDownInEveryView(t *testing.T) {
 		}
 
 		d.open(pane.Ref{View: "overview"})
-		testviews.MustSay(t, d.content().rows, `"status": "unreachable"`) // as released
+		testviews.MustSay(t, d.content().rows, `"status": "down"`)
 
 		for _, r := range refOfEachView() {
 			d.open(r)

@@ -37,7 +37,7 @@ func TestReleasedShapes(t *testing.T) {
 		"capacity-namespaces":  {"capacity namespaces --source SNAPSHOT", "name"},
 		"capacity-workloads":   {"capacity workloads -A --source SNAPSHOT", "kind"},
 		"lose":                 {"lose worker-a1 --source SNAPSHOT", "node"},
-		"faults":               {"faults -A --source SNAPSHOT", "level"},
+		"faults":               {"faults -A --source SNAPSHOT", "severity"},
 		"rightsize":            {"rightsize -n shop", "kind name container replicas cpuRequestMilli memoryRequestBytes"},
 		"apiserver-requests":   {"apiserver requests", "verb resource"},
 		"apiserver-priorities": {"apiserver priorities", "priorityLevel queued seatsInUse seatLimit"},

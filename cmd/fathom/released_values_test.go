@@ -22,22 +22,22 @@ const (
 // A snapshot is evaluated as of its last write, so these values do not depend on today's date.
 func TestReleasedValues(t *testing.T) {
 	fieldsByView := map[string]string{
-		"apps":         "namespace name health verdict",
-		"dags":         "dag task state",
-		"daemonsets":   "namespace name state verdict",
-		"deployments":  "namespace name state verdict",
-		"faults":       "kind namespace name cause level verdict",
+		"apps":         "namespace name verdict",
+		"dags":         "dag task cause",
+		"daemonsets":   "namespace name verdict",
+		"deployments":  "namespace name verdict",
+		"faults":       "kind namespace name cause severity verdict",
 		"gc":           "kind namespace name finding",
 		"jobs":         "namespace name status verdict",
-		"mesh":         "kind namespace name state verdict",
+		"mesh":         "kind namespace name cause verdict",
 		"nodes":        "name status verdict",
-		"operators":    "name state verdict",
-		"pods":         "namespace name status health verdict",
-		"routes":       "host path state verdict",
+		"operators":    "name cause verdict",
+		"pods":         "namespace name status verdict",
+		"routes":       "host path cause verdict",
 		"services":     "namespace name verdict",
-		"statefulsets": "namespace name state verdict",
+		"statefulsets": "namespace name verdict",
 		"virt":         "namespace name state verdict",
-		"volumes":      "namespace name state verdict",
+		"volumes":      "namespace name cause verdict",
 	}
 	for view, fields := range fieldsByView {
 		t.Run(view, func(t *testing.T) {

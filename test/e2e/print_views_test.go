@@ -38,10 +38,10 @@ func TestPrintViews(t *testing.T) {
 	if code != 0 || !strings.Contains(out, "db-migrate-42") || strings.Contains(out, "frontend-config") || strings.Contains(out, "owner is gone") {
 		t.Errorf("print gc: exit %d, %q\n%s", code, errs, out)
 	}
-	// The crash-looping pod runs for some seconds now and then; it is found then, too, and its health says why.
+	// The crash-looping pod runs for some seconds now and then; it is found then, too, and its cause says why.
 	eventually(t, "a crash-looping pod is printed", func() error {
 		out, _, _ := testcluster.Print(t, env, "pods", "-A", "--filter", "CrashLoop", "-o", "json")
-		if !strings.Contains(out, `"health": "failing"`) || strings.Contains(out, `"health": "running"`) {
+		if !strings.Contains(out, `"cause": "crash loop"`) || strings.Contains(out, `"verdict": "fine"`) {
 			return fmt.Errorf("printed %s", out)
 		}
 		return nil

@@ -57,7 +57,7 @@ var tasks = []task{
 	{"Run a cron job now", []press{{":cj enter", []string{"─ cronjobs", "✓ live", "▸"}}, {"t", []string{"─ Run now", testcluster.AsksYes}}, confirm}, ":cj enter t tab enter"},
 	{"See the pods of a node", []press{{":no enter", []string{"─ nodes", "✓ live", "▸"}}, {"enter", []string{"─ pods node/"}}}, ":no enter enter"},
 	{"Apply the manifests in a folder", []press{{":dir_. enter", []string{"─ Apply", "ConfigMap default/applied will be created", testcluster.AsksYes}}, confirm}, ":dir_. enter a"},
-	{"Watch a rollout, and see what holds it up", []press{{":dp enter", []string{"─ deployments", "payments", "✓ live"}}, {"/paym enter", []string{"update failing", "shop/payments:3.2.0-rc1"}}}, ":dp enter /paym enter enter"},
+	{"Watch a rollout, and see what holds it up", []press{{":dp enter", []string{"─ deployments", "payments", "✓ live"}}, {"/paym enter", []string{"degraded", "shop/payments:3.2.0-rc1"}}}, ":dp enter /paym enter enter"},
 	{"See the events of an object", []press{{"/crash enter", []string{"▸ shop"}}, {"v", []string{"─ events pod/", "BackOff"}}}, "/crash enter d"},
 	{"Describe an object", []press{{"/crash enter", []string{"▸ shop"}}, {"d", []string{"─ describe", "Restart Count"}}}, "/crash enter d"},
 	{"Find a text in the YAML, and copy it all", []press{{"/crash enter", []string{"▸ shop"}}, {"y", []string{"─ yaml", "kind: Pod"}}, {"/image enter", []string{"/image"}}, {"c", []string{"yaml"}}},

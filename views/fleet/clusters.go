@@ -3,7 +3,6 @@ package fleet
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -147,18 +146,7 @@ func (p *clusterList) Print(wide bool) (views.Printed, bool, error) {
 }
 
 // Doubt is for print.
-func (p *clusterList) Doubt() string {
-	doubts := slices.Clone(p.notes)
-
-	for _, row := range p.rows.Rows() {
-		if cluster := row.(*clusterRow); cluster.starting > 0 {
-			doubts = append(doubts, cluster.member.Name+": "+cluster.describeStarting())
-		}
-	}
-	slices.Sort(doubts[len(p.notes):])
-
-	return strings.Join(doubts, "; ")
-}
+func (p *clusterList) Doubt() string { return strings.Join(p.notes, "; ") }
 
 func (p *clusterList) drawNotes(a draw.Area) (height int) {
 	a = document.Padded(a)
@@ -180,17 +168,14 @@ func clusterColumns() []list.Column {
 	name.Cell = func(r feed.Row, _ time.Time) (string, theme.Style) { return r.(R).label, r.(R).member.Style() }
 
 	state := list.Styled("STATE", "state", func(c R) (string, theme.Style) { return c.status.Name(), c.status.Phase.Style() })
-	state.Value = func(r feed.Row) any { return string(r.(R).status.Phase) }
-	state.Printed = func(r feed.Row) string { return string(r.(R).status.Phase) }
+	state.Printed = func(r feed.Row) string { return r.(R).status.Name() }
 	state.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 		status := r.(R).status
 		status.Why = ""
 		return status.Describe(now), status.Phase.Style()
 	}
 
-	// Scripts compare the cell with "none", so print names the starting workloads on stderr.
 	worst := list.Styled("WORST FAULT", "worstFault", R.describeWorst)
-	worst.Drawn = list.Of(R.describeWorstAndStarting)
 
 	return []list.Column{
 		name, state.WithWidth(11).WithMax(18).WithPriority(0),
@@ -266,23 +251,9 @@ func (c *clusterRow) describeWorst() (string, theme.Style) {
 		return "checking…", theme.Dim
 	case c.search.Partial || c.search.Phase != feed.Live:
 		return strings.TrimSuffix("none found, but not all could be read: "+c.search.Why, ": "), theme.Warn
-	case c.starting > 0:
-		return noFault, theme.Pending
+	case c.starting > 0: // "none" alone would be an all-clear
+		return noFault + "; " + diagnosis.CountStarting(c.starting) + ", not ready yet", theme.Pending
 	default:
 		return noFault, theme.Dim
 	}
-}
-
-func (c *clusterRow) describeStarting() string {
-	return diagnosis.CountStarting(c.starting) + ", not ready yet"
-}
-
-// describeWorstAndStarting keeps "none" from being an all-clear while a workload has no ready pod yet.
-func (c *clusterRow) describeWorstAndStarting() string {
-	text, _ := c.describeWorst()
-	if text == noFault && c.starting > 0 {
-		return text + "; " + c.describeStarting()
-	}
-
-	return text
 }

@@ -32,7 +32,7 @@ func TestRefusingClusterIsDownOnScreenAndUnreachableInPrint(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		testviews.MustSay(t, string(rows), `"state": "unreachable"`)
-		testviews.MustSay(t, strings.Join(printed.Rows[0], " "), "unreachable")
+		testviews.MustSay(t, string(rows), `"state": "down"`)
+		testviews.MustSay(t, strings.Join(printed.Rows[0], " "), "down")
 	})
 }

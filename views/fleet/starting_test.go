@@ -48,8 +48,8 @@ func TestSurveyCountsStartingWorkloads(t *testing.T) {
 
 		columns := clusterColumns()
 		worst := columns[len(columns)-1]
-		if printed, _ := worst.Cell(&s.row, time.Now()); worst.Drawn(&s.row) != "none; 1 starting, not ready yet" || printed != "none" {
-			t.Errorf("shows %q, and prints %q", worst.Drawn(&s.row), printed)
+		if printed, _ := worst.Cell(&s.row, time.Now()); printed != "none; 1 starting, not ready yet" {
+			t.Errorf("shows %q", printed)
 		}
 	})
 }

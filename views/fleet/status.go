@@ -14,7 +14,7 @@ import (
 	"fathom/watchers/feed"
 )
 
-// Phase is the state of one cluster in a merged view. The values appear in JSON.
+// Phase is the state of one cluster in a merged view.
 type Phase string
 
 // The phases.
@@ -54,14 +54,15 @@ type Status struct {
 	Why   string    // untrusted text; if Live, what the rows lack
 	Since time.Time // if Stale: when the rows were last known to be true
 
-	failure string // see [watchers.Health.Name]
-	silent  bool   // the server may only be slow
+	failure  string // see [watchers.Health.Name]
+	silent   bool   // the server may only be slow
+	rejected bool   // the server answers 401, which open watches outlive
 }
 
 // isPending reports whether waiting may bring an answer.
 func (s Status) isPending() bool { return s.Phase == Connecting || s.Phase == Login || s.silent }
 
-// Name is the word on screen. In JSON, every cluster that has not answered is [Unreachable].
+// Name is the status in a word or two. For a cluster that has not answered, it says how the connection fails.
 func (s Status) Name() string {
 	if s.Phase == Unreachable && s.failure != "" {
 		return s.failure
@@ -109,8 +110,8 @@ func ConnectionOf(member *views.Member) Status {
 		return Status{Phase: Stale, Why: health.Cause, Since: health.LastOK, failure: health.Name(), silent: health.Silent}
 	case health.LastOK.IsZero(), health.Rejections == 1:
 		return Status{Phase: Connecting}
-	case health.Failure == cluster.LoginNeeded: // scripts know a 401 as forbidden
-		return Status{Phase: Forbidden, Why: "401 Unauthorized: " + health.Failure.NextStep()}
+	case health.Failure == cluster.LoginNeeded:
+		return Status{Phase: LoginNeeded, Why: "401 Unauthorized: " + health.Failure.NextStep(), rejected: true}
 	default:
 		return Status{Phase: Live}
 	}
@@ -123,7 +124,7 @@ func StatusOf(member *views.Member, rows feed.State) Status {
 
 func combine(connection Status, rows feed.State) Status {
 	switch {
-	case connection.Phase == Login, connection.Phase == LoginNeeded, connection.Phase == Unreachable:
+	case connection.Phase == Login, connection.Phase == LoginNeeded && !connection.rejected, connection.Phase == Unreachable:
 		return connection
 	case connection.Phase == Connecting && rows.Phase == feed.Stale:
 		return connection
@@ -134,7 +135,7 @@ func combine(connection Status, rows feed.State) Status {
 		return Status{Phase: Stale, Why: rows.Why, Since: rows.Since}
 	case connection.Phase == Stale && rows.Phase == feed.Connecting:
 		return Status{Phase: Unreachable, Why: connection.Why, failure: connection.failure, silent: connection.silent}
-	case connection.Phase == Stale, connection.Phase == Forbidden && rows.Phase == feed.Connecting:
+	case connection.Phase == Stale, connection.rejected && (rows.Phase == feed.Connecting || rows.Phase == feed.Denied):
 		return connection
 	case rows.Phase == feed.Denied:
 		return Status{Phase: Forbidden, Why: fmt.Sprintf("cannot %s %s", rows.Verb, rows.Resource)}

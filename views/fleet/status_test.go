@@ -58,6 +58,19 @@ func TestNoFaultsNeedsACompleteSearch(t *testing.T) {
 	}
 }
 
+func TestA401IsNeverCalledForbidden(t *testing.T) {
+	for rows, want := range map[feed.Phase]Phase{
+		feed.Connecting: LoginNeeded,
+		feed.Denied:     LoginNeeded,
+		feed.Live:       Live, // a watch outlives its credentials
+		feed.Stale:      Stale,
+	} {
+		if got := combine(Status{Phase: LoginNeeded, rejected: true}, feed.State{Phase: rows}); got.Phase != want {
+			t.Errorf("rows %v: %s, want %s", rows, got.Phase, want)
+		}
+	}
+}
+
 func TestStatusCombinesConnectionAndRows(t *testing.T) {
 	for _, test := range []struct {
 		connection Phase
@@ -75,9 +88,6 @@ func TestStatusCombinesConnectionAndRows(t *testing.T) {
 		{Stale, feed.Live, Stale},
 		{Stale, feed.Connecting, Unreachable}, // there are no rows to be stale
 		{Stale, feed.Unsupported, Stale},
-		{Forbidden, feed.Connecting, Forbidden},
-		{Forbidden, feed.Live, Live}, // a watch outlives its credentials
-		{Forbidden, feed.Stale, Stale},
 		{Connecting, feed.Stale, Connecting}, // just after a login
 	} {
 		if got := combine(Status{Phase: test.connection}, feed.State{Phase: test.rows}); got.Phase != test.want {

@@ -382,9 +382,9 @@ func historyColumns(env *views.Env, object bool) []list.Column {
 	type R = *history.Row
 	only := func(here bool, c list.Column) list.Column { c.Wide = !here; return c }
 	return []list.Column{
-		only(object, list.When("AGE", "time", func(r R) time.Time { return r.When() }).AsClock(dateOf, env.AsOf)),
+		only(object, list.When("TIME", "time", func(r R) time.Time { return r.When() }).AsClock(dateOf)),
 		list.Styled("CHANGE", "change", func(r R) (string, theme.Style) { return r.Text(), styleOf(r) }).WithPriority(0).Flex().WithMin(24).Rules(),
-		only(object, list.Styled("BY", "manager", func(r R) (string, theme.Style) {
+		only(object, list.Styled("MANAGER", "manager", func(r R) (string, theme.Style) {
 			switch {
 			case r.Deleted: // nothing records who deleted an object
 				return "-", theme.Dim
@@ -392,7 +392,7 @@ func historyColumns(env *views.Env, object bool) []list.Column {
 				return "unknown", theme.Dim
 			}
 			return r.Author(), theme.Default
-		}).Headed("MANAGER").WithPriority(1).WithWidth(18).WithMax(24).JSON(func(r feed.Row) any { return r.(R).Manager })),
+		}).WithPriority(1).WithWidth(18).WithMax(24).JSON(func(r feed.Row) any { return r.(R).Manager })),
 		list.Word("SOURCE", "source", func(r R) string { return r.Source }).WithPriority(2).WithWidth(14).WithMax(18),
 		list.Data("updates", func(r R) any { return r.Updates }),
 		list.Data("revision", func(r R) any { return r.Revision.Revision }),

@@ -41,13 +41,13 @@ func serviceKind() Kind {
 			return &s
 		},
 		Columns: []list.Column{
-			list.Blank(endpoints, func(s S) bool { return s.Endpoints == nil }).OnScreen(), verdictColumn(),
+			list.Blank(endpoints, func(s S) bool { return s.Endpoints == nil }), verdictColumn(),
 			list.Word("TYPE", "type", func(s S) string { return s.Type }).WithPriority(2),
 			list.Word("CLUSTER-IP", "clusterIP", func(s S) string { return s.ClusterIP }).WithWidth(13).WithMax(26).WithPriority(2),
 			list.Word("EXTERNAL", "external", func(s S) string { return s.External }).WithPriority(3).WithMax(32),
 			list.Word("PORTS", "ports", func(s S) string { return s.Ports }).WithWidth(16).WithPriority(1).WithMax(48),
 			list.Word("SELECTOR", "selector", func(s S) string { return s.Selector }).WithWidth(20).WithPriority(4).WithMax(48),
-			problemColumn().WithPriority(5).OnScreen(),
+			problemColumn().WithPriority(5),
 		},
 		Down: func(r feed.Row) (pane.Ref, bool) { return belowService(r.(S)) },
 	}
@@ -68,7 +68,6 @@ func endpointSliceKind() Kind {
 				return ready, int32(len(s.Endpoints))
 			}),
 			list.Word("ADDRESSTYPE", "addressType", func(s S) string { return s.AddressType }).WithWidth(11).WithPriority(5),
-			list.Data("addresstype", func(s S) any { return s.AddressType }), // as scripts know it from the API server's columns
 			list.Word("PORTS", "ports", func(s S) string { return cmp.Or(string(s.Ports), "-") }).WithWidth(9).WithMax(24).WithPriority(2),
 			list.Word("ENDPOINTS", "endpoints", func(s S) string {
 				var all []string

@@ -39,8 +39,6 @@ type Kind struct {
 	With []watchers.Relation
 	Uses *Uses // the CPU and memory that its objects use; nil: none
 	Row  func(r feed.Row, related [][]feed.Row) feed.Row
-	// Appended are columns that follow AGE, so that the positions on which scripts rely stay the same.
-	Appended []list.Column
 	// OfObject is its view's [views.View.OfObject].
 	OfObject func(pane.Object) (pane.Ref, error)
 }
@@ -153,12 +151,6 @@ func podKind() Kind {
 		},
 		Printed: list.Of(func(p P) string { return p.Status }),
 	}.Rules()
-	health := list.Column{Key: "health", Data: true, Unsearched: true, Cell: func(r feed.Row, now time.Time) (string, theme.Style) {
-		if p, ok := r.(P); ok {
-			return p.ClassAt(now).String(), theme.Default
-		}
-		return "", theme.Default
-	}}
 	return Kind{
 		Resource: kinds.ResourceOf(kinds.Pods()), Short: []string{"po", "pod"}, Keys: podKeys(),
 		Uses: &Uses{after: "restarts", against: [2]string{"/R", "/L"}, Of: podUsage, row: func(r feed.Row) (string, string, allowance) {
@@ -170,7 +162,7 @@ func podKind() Kind {
 		}},
 		Columns: []list.Column{
 			podReadyColumn(),
-			status, health,
+			status,
 			restarts.WithPriority(2),
 			list.Word("IP", "ip", func(p P) string { return p.IP }).WithWidth(15).WithMax(26).MadeOf("0123456789abcdef.:").WithPriority(5),
 			list.Word("NODE", "node", func(p P) string { return p.Node }).Ends().WithWidth(16).WithPriority(3).WithMax(32),
@@ -184,12 +176,10 @@ func podKind() Kind {
 			list.Word("SERVICE ACCOUNT", "serviceAccount", func(p P) string { return p.ServiceAccount }).WithMax(32).OnlyWide().OfTemplate(),
 			list.Word("NOMINATED NODE", "nominatedNode", func(p P) string { return cmp.Or(p.NominatedNode, "-") }).Ends().OnlyWide(),
 			list.Word("READINESS GATES", "readinessGates", gates).MadeOf("0123456789-/").OnlyWide(),
-			list.Word("LAST EXIT", "lastExit", func(p P) string { how, _, _ := strings.Cut(p.Exit, ": "); return how }).WithMax(28).OnlyWide().OnScreen(),
-			message.Flex().Long().OnlyWide(),
-		},
-		Appended: []list.Column{
+			list.Word("LAST EXIT", "lastExit", func(p P) string { how, _, _ := strings.Cut(p.Exit, ": "); return how }).WithMax(28).OnlyWide(),
 			list.Word("IMAGES", "images", func(p P) string { return string(p.Images) }).Ends().WithWidth(24).WithMax(60).OnlyWide().OfTemplate().WithPriority(2).
 				JSON(func(r feed.Row) any { return append([]string{}, r.(P).Images.Split()...) }),
+			message.Flex().Long().OnlyWide(),
 		},
 		Down: func(r feed.Row) (pane.Ref, bool) {
 			return pane.Ref{View: "containers", Namespace: r.GetNamespace(), Object: ObjectOf(kinds.ResourceOf(kinds.Pods()), r)}, true

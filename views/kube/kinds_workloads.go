@@ -113,7 +113,7 @@ func workloadKind(gvr schema.GroupVersionResource, short ...string) Kind {
 			list.Ratio("READY", "ready", func(w W) (int32, int32) { return w.Ready, w.Desired }),
 			list.Number("UP-TO-DATE", "updated", func(w W) int64 { return int64(w.Updated) }).WithPriority(5),
 			list.Number("AVAILABLE", "available", func(w W) int64 { return int64(w.Available) }).WithPriority(5),
-			statusColumn("STATE", "state", WorkloadState).WithWidth(15),
+			statusColumn("STATE", "state", func(w W) string { return VerdictWord(kinds.VerdictOf(w)) }).WithWidth(15).Twice(),
 			list.Word("IMAGES", "images", func(w W) string { return string(w.Images) }).Ends().WithWidth(24).WithPriority(4).WithMax(60).
 				JSON(func(r feed.Row) any { return append([]string{}, r.(W).Images.Split()...) }),
 			problemColumn(),
@@ -211,7 +211,7 @@ func cronJobKind() Kind {
 			statusColumn("STATE", "suspended", func(c C) string {
 				switch {
 				case kinds.VerdictOf(c).Health.IsFault():
-					return "failing"
+					return kinds.VerdictOf(c).Health.String()
 				case c.Suspended:
 					return "suspended"
 				}
@@ -221,7 +221,7 @@ func cronJobKind() Kind {
 			list.When("LAST RUN", "lastScheduleTime", func(c C) time.Time { return c.LastRun }).WithPriority(1),
 			list.When("LAST SUCCESS", "lastSuccessfulTime", func(c C) time.Time { return c.LastSuccess }).WithPriority(3),
 			list.Word("IMAGES", "images", func(c C) string { return string(c.Images) }).Ends().WithWidth(24).WithPriority(4).WithMax(60),
-			problemColumn().WithPriority(4).OnScreen(),
+			problemColumn().WithPriority(4),
 		},
 		Down: func(r feed.Row) (pane.Ref, bool) {
 			c := r.(C)

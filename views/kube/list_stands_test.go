@@ -30,7 +30,7 @@ func listOf(t *testing.T, k Kind, rows ...feed.Row) *Resource {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.Pane, err = list.New(env, p.Opened, list.Spec{One: strings.ToLower(k.Kind), Columns: k.columns(time.Now), Rows: board.Open, Sort: k.Sort, Enter: p.enter})
+	p.Pane, err = list.New(env, p.Opened, list.Spec{One: strings.ToLower(k.Kind), Columns: k.columns(env.AsOf), Rows: board.Open, Sort: k.Sort, Enter: p.enter})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,8 +119,8 @@ func TestPodsArePrintedAsByKubectl(t *testing.T) {
 	}
 	out := p.Printed(false)
 	value := func(key string) any { return out.Values[0][slices.Index(out.Keys, key)] }
-	if got := out.Rows[0][slices.Index(out.Titles, "STATUS")]; got != "Running" || value("status") != "Running" || value("health") != "failing" {
-		t.Errorf("printed: %s, %v, %v", got, value("status"), value("health"))
+	if got := out.Rows[0][slices.Index(out.Titles, "STATUS")]; got != "Running" || value("status") != "Running" || value("cause") != "crash loop" {
+		t.Errorf("printed: %s, %v, %v", got, value("status"), value("cause"))
 	}
 }
 

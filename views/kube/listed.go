@@ -67,7 +67,7 @@ func tableColumns(defs []feed.TableColumn) []list.Column {
 	var cols []list.Column
 	taken := []string{"namespace", "name", "createdAt", "uid"} // fields that every row has
 	for i, d := range defs {
-		if d.Name == "Name" && (d.Format == "name" || i == 0) || d.Name == "Age" && watchers.IsCreation(d) {
+		if d.Name == "Name" && (d.Format == "name" || i == 0) || watchers.IsCreation(d) {
 			continue
 		}
 		get := func(r feed.Row) any {
@@ -81,10 +81,6 @@ func tableColumns(defs []feed.TableColumn) []list.Column {
 			key = views.LowerCamel(d.Name) + strconv.Itoa(n)
 		}
 		taken = append(taken, key)
-		if watchers.IsCreation(d) { // the age says the same, but scripts read the field
-			cols = append(cols, list.Data(key, AgeColumn().Value))
-			continue
-		}
 		order := list.TextOrder(d.Name)
 		c := list.Column{Title: strings.ToUpper(d.Name), Key: key, Priority: 3 + int(d.Priority), Wide: d.Priority > 0, Width: 14, Max: 48,
 			Cell: func(r feed.Row, _ time.Time) (string, theme.Style) {

@@ -37,7 +37,7 @@ func parentOf(o pane.Object) *parent {
 func parentSays(r feed.Row) (text string, style theme.Style) {
 	switch r := r.(type) {
 	case *kinds.WorkloadRow:
-		text = fmt.Sprintf("%s · %d of %d ready", WorkloadState(r), r.Ready, r.Desired)
+		text = fmt.Sprintf("%s · %d of %d ready", VerdictWord(kinds.VerdictOf(r)), r.Ready, r.Desired)
 	case *kinds.ServiceRow:
 		text = endpointsSay(r)
 	}

@@ -114,22 +114,8 @@ func (k *Kind) columns(now func() time.Time) []list.Column {
 		return append(append(cols, k.Columns...), UIDColumn())
 	}
 	cols = append(append(cols, list.NameColumn()), k.Columns...)
-	switch taken := slices.ContainsFunc(cols, func(c list.Column) bool { return c.Key == "verdict" }); {
-	case taken || !diagnosis.Judged(k.Resource):
-	case kinds.Of(k.GVR) == nil:
-		cols = slices.Insert(cols, len(cols)-len(k.Columns), verdictColumn())
-		if !hasReason(cols) {
-			reason := problemColumn().WithPriority(4).OnScreen()
-			reason.Unsearched = true // scripts filter by the server's columns
-			cols = append(cols, reason)
-		}
-	default:
-		cols = append(cols, VerdictField(func(r feed.Row) finding.Verdict { return verdictOf(r, now()) }))
-	}
-
-	// A pod's reason takes its events, which its list does not read.
-	if diagnosis.Judged(k.Resource) && !hasReason(cols) && k.GVR != kinds.Pods() {
-		cols = append(cols, list.Data("problem", func(r feed.Row) any { return Problem(verdictOf(r, now())) }))
+	if diagnosis.Judged(k.Resource) {
+		cols = k.withVerdict(cols, now)
 	}
 
 	age := ageBeside(k.Columns)
@@ -137,8 +123,36 @@ func (k *Kind) columns(now func() time.Time) []list.Column {
 		age.Priority = 1 // outlasts RESTARTS: STATUS already shows a crash loop
 	}
 
-	cols = append(append(cols, age), k.Appended...)
-	return append(cols, UIDColumn())
+	return append(cols, age, UIDColumn())
+}
+
+// withVerdict adds the verdict, its cause and its reason, unless the kind has columns with these names.
+func (k *Kind) withVerdict(cols []list.Column, now func() time.Time) []list.Column {
+	verdict := func(r feed.Row) finding.Verdict { return verdictOf(r, now()) }
+
+	switch {
+	case hasKey(cols, "verdict"):
+	case kinds.Of(k.GVR) == nil:
+		cols = slices.Insert(cols, len(cols)-len(k.Columns), verdictColumn())
+		if !hasKey(cols, "problem") {
+			reason := problemColumn().WithPriority(4)
+			reason.Unsearched = true // it names other objects, which a search for their names must not find
+			cols = append(cols, reason)
+		}
+	default:
+		cols = append(cols, list.VerdictColumn(verdict))
+	}
+
+	if !hasKey(cols, "cause") {
+		cols = append(cols, list.CauseColumn(func(r feed.Row) finding.Verdict { return verdictWithCause(r, now()) }))
+	}
+
+	// A pod's reason takes its events, which its list does not read.
+	if !hasKey(cols, "problem") && k.GVR != kinds.Pods() {
+		cols = append(cols, list.Data("problem", func(r feed.Row) any { return Problem(verdict(r)) }))
+	}
+
+	return cols
 }
 
 // Open implements Pane.

@@ -14,11 +14,6 @@ import (
 	"fathom/watchers/kinds"
 )
 
-// VerdictField is the verdict in JSON, where every list calls it the same.
-func VerdictField[R feed.Row](of func(R) finding.Verdict) list.Column {
-	return list.Data("verdict", func(r R) any { return of(r).Health.String() })
-}
-
 // verdictOf returns the verdict on a row of a kind's own list.
 func verdictOf(r feed.Row, now time.Time) finding.Verdict {
 	switch r := r.(type) {
@@ -28,6 +23,16 @@ func verdictOf(r feed.Row, now time.Time) finding.Verdict {
 		return diagnosis.OfNode(r, now)
 	}
 	return kinds.VerdictOf(r)
+}
+
+// verdictWithCause also has the cause of a pod's fault, which costs too much to find for every row that is sorted or counted.
+func verdictWithCause(r feed.Row, now time.Time) finding.Verdict {
+	v := verdictOf(r, now)
+	if pod, ok := r.(*kinds.PodRow); ok && v.Health.IsFault() {
+		v.Cause = diagnosis.PodCause(pod, now)
+	}
+
+	return v
 }
 
 // PodStyle is the colour of a pod's status.
@@ -48,10 +53,23 @@ func statusColumn[R feed.Row](title, key string, word func(R) string) list.Colum
 	return c.WithPriority(0).Rules()
 }
 
-// verdictColumn is for kinds that have no status in a word. Printed tables do not have it, so that they stay those of kubectl.
+// verdictColumn is for kinds that have no status in a word.
 func verdictColumn() list.Column {
 	c := statusColumn("VERDICT", "verdict", func(r feed.Row) string { return verdictWithFact(kinds.VerdictOf(r)) }).WithWidth(24).WithMin(13)
-	return c.JSON(func(r feed.Row) any { return kinds.VerdictOf(r).Health.String() }).OnScreen()
+	c.Printed = func(r feed.Row) string {
+		v := kinds.VerdictOf(r)
+		return JoinWith(v.Health.String(), ", ", remarkOf(v))
+	}
+
+	return c.JSON(func(r feed.Row) any { return kinds.VerdictOf(r).Health.String() })
+}
+
+// remarkOf returns what the screen shows beside a verdict, or in its place.
+func remarkOf(v finding.Verdict) string {
+	if v.Health.IsFault() {
+		return v.Fact
+	}
+	return cmp.Or(v.Cause, v.Fact)
 }
 
 // verdictWithFact leads with what was measured. A fault keeps its word, which needs no colour and which a filter finds.
@@ -91,25 +109,12 @@ func problemColumn() list.Column {
 	return c.Flex().WithMin(16).Long()
 }
 
-func hasReason(columns []list.Column) bool {
-	return slices.ContainsFunc(columns, func(c list.Column) bool { return c.Key == "problem" })
+func hasKey(columns []list.Column, key string) bool {
+	return slices.ContainsFunc(columns, func(c list.Column) bool { return c.Key == key })
 }
 
 // Problem returns the reason for a verdict, and what could not be measured for it.
 func Problem(v finding.Verdict) string { return JoinWith(v.Why, " ", v.Unread) }
-
-// WorkloadState returns the verdict on a workload in the words that scripts know.
-func WorkloadState(w *kinds.WorkloadRow) string {
-	switch v := kinds.VerdictOf(w); {
-	case !v.Health.IsFault(), v.Severity == finding.Info:
-		return VerdictWord(v)
-	case v.Cause == diagnosis.MissingPods, v.Cause == diagnosis.MissingReference:
-		return v.Cause
-	case w.Ready >= w.Desired && !w.AtStrength():
-		return "update failing"
-	}
-	return "failing"
-}
 
 // PodRank orders pods by their verdict and then by their class, the worst first.
 func PodRank(p *kinds.PodRow, now time.Time) int {

@@ -19,9 +19,8 @@ import (
 
 // Column is a column of a list: how it is drawn, printed, sorted and named in JSON.
 type Column struct {
-	Title  string
-	headed string // see Headed
-	Key    string // the lowerCamelCase name in JSON, which must not change
+	Title string
+	Key   string // the lowerCamelCase name in JSON, which must not change
 	// Width, Min and Max are as in [table.Column]: the width that most rows need, the minimum, and the maximum.
 	Width, Min, Max int
 	flex            bool // takes the remaining width
@@ -48,7 +47,7 @@ type Column struct {
 	Advice func(r feed.Row) string
 	// Count returns the count that the text ends with, which stays if the cell is cut. It may be nil.
 	Count func(r feed.Row) draw.Count
-	// Printed returns what scripts expect instead of the cell's text, such as kubectl's word. If nil, the cell's text is printed.
+	// Printed returns what print writes instead of the cell's text, such as kubectl's word or a whole date. If nil, the cell's text is printed.
 	Printed func(r feed.Row) string
 	// Value returns the value in JSON. If nil, it is the printed text.
 	Value func(r feed.Row) any
@@ -81,7 +80,7 @@ type Column struct {
 func SetColumns(t *table.Table, cols []Column) {
 	tc := make([]table.Column, len(cols))
 	for i, c := range cols {
-		tc[i] = table.Column{Title: c.heading(), Width: c.Width, Min: c.Min, Brief: c.Brief, Max: c.Max, Flex: c.flex, Align: c.Align, Names: c.names, Kinds: c.kinds, Judged: c.judged, Priority: c.Priority,
+		tc[i] = table.Column{Title: c.Title, Width: c.Width, Min: c.Min, Brief: c.Brief, Max: c.Max, Flex: c.flex, Align: c.Align, Names: c.names, Kinds: c.kinds, Judged: c.judged, Priority: c.Priority,
 			Ends: c.ends}
 	}
 	t.SetColumns(tc)
@@ -328,7 +327,7 @@ func (c Column) Judged() Column { c.judged = true; return c }
 // Beside marks a column that the pane also shows next to the rows.
 func (c Column) Beside() Column { c.beside = true; return c }
 
-// OnScreen leaves the column out of printed tables.
+// OnScreen leaves the column out of printed tables: it is a picture, or other columns have its text in full.
 func (c Column) OnScreen() Column { c.onScreen = true; return c }
 
 // Twice leaves the column out of JSON and YAML.

@@ -15,31 +15,31 @@ const EstimateMark = "~"
 type Dated func(feed.Row) (at time.Time, estimated bool)
 
 // AsClock makes a column of ages show the time of day on screen, for a list with [Pane.SeparateDays]. Printed tables
-// keep its title and its ages.
-func (c Column) AsClock(dated Dated, now func() time.Time) Column {
+// have no such lines, so their cells have the date too.
+func (c Column) AsClock(dated Dated) Column {
 	const width = len(EstimateMark + time.TimeOnly)
 
-	age := c.Cell
-	c.Printed = func(r feed.Row) string {
-		text, _ := age(r, now())
-		return text
-	}
-
-	c.Cell = func(r feed.Row, _ time.Time) (string, theme.Style) {
+	format := func(r feed.Row, layout string) (string, theme.Style) {
 		switch at, estimated := dated(r); {
 		case at.IsZero():
 			return "-", theme.Dim
 		case estimated:
-			return EstimateMark + at.Local().Format(time.TimeOnly), theme.Default
+			return EstimateMark + at.Local().Format(layout), theme.Default
 		default:
-			return at.Local().Format(time.TimeOnly), theme.Default
+			return at.Local().Format(layout), theme.Default
 		}
 	}
+
+	c.Printed = func(r feed.Row) string {
+		text, _ := format(r, time.DateTime+" MST")
+		return text
+	}
+	c.Cell = func(r feed.Row, _ time.Time) (string, theme.Style) { return format(r, time.TimeOnly) }
 
 	c.Min, c.Width, c.Max = width, width, width
 	c.Align, c.Priority = draw.Right, 0
 
-	return c.Headed("TIME")
+	return c
 }
 
 // SeparateDays draws a line with the date wherever the day changes from one row to the next.

@@ -19,7 +19,7 @@ import (
 
 // lay gives the list the columns that the configuration says.
 func (p *Pane) lay() settings.View {
-	v := p.Env.LayoutOf(p.Opened)
+	v := migrateLayout(p.declared, p.Env.LayoutOf(p.Opened))
 	p.laid, p.decl.Columns = p.Env.Layouts, layColumns(p.declared, v)
 	return v
 }
@@ -67,6 +67,7 @@ func layColumns(declared []Column, v settings.View) []Column {
 
 // Missing returns the titles in a part of the configuration for which a list has no column, with their lines.
 func Missing(cols []Column, v settings.View) (titles []settings.Text) {
+	v = migrateLayout(cols, v)
 	has := func(title string, cols []Column) bool {
 		return title == "" || bare(title) == "LABELS" || slices.ContainsFunc(cols, func(c Column) bool { return c.isCalled(title) })
 	}
@@ -116,13 +117,7 @@ var others = map[string][]string{
 // isCalled reports whether a title means the column.
 func (c *Column) isCalled(title string) bool {
 	is := bare(c.Title)
-	return !c.Data && title != "" && (is == bare(title) || c.isHeaded(title) || c.wasCalled(title) || slices.Contains(others[bare(title)], is))
-}
-
-// wasCalled reports whether the column had a title in an earlier release.
-func (c *Column) wasCalled(title string) bool {
-	was, renamed := views.FormerTitles[c.Title]
-	return renamed && bare(was) == bare(title)
+	return !c.Data && title != "" && (is == bare(title) || slices.Contains(others[bare(title)], is))
 }
 
 // called divides columns into those that a title means, and the rest. If it means none, the first ones are a column for all

@@ -155,7 +155,9 @@ func New(env *views.Env, r pane.Ref, l Spec) (*Pane, error) {
 	p.Opened.Select = pane.Object{}
 	p.declared = l.Columns
 	v := p.lay()
-	if was, ok := env.Memory.List(r.View); ok && (was.Sort == "" || l.Told != nil || p.column(was.Sort) != nil) {
+	was, ok := env.Memory.List(r.View)
+	was.Sort = p.migrateSort(was.Sort)
+	if ok && (was.Sort == "" || l.Told != nil || p.column(was.Sort) != nil) {
 		p.sort, p.desc, p.wide = was.Sort, was.Desc, was.Wide
 	}
 	p.resorted = p.sortAs(v.Sort)

@@ -79,7 +79,11 @@ func (p *Pane) rearrange(in keymap.Intent) bool {
 		p.desc = p.sort == key && !p.desc
 		p.sort = key
 	case keymap.SortStatus:
-		pick("verdict", "status", "state", "phase", "type")
+		if verdict := p.column("verdict"); verdict != nil && verdict.rules {
+			pick("verdict")
+		} else {
+			pick("status", "state", "phase", "type", "verdict")
+		}
 		p.desc = false // the worst first, whatever the order was
 	case keymap.Wide:
 		p.wide = !p.wide

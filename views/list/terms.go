@@ -171,7 +171,7 @@ func (p *Pane) termTest(t filter.Term, now time.Time, all *conditions) (rowTest,
 		return nil, fmt.Errorf("/%s%s%s: %w", t.Key, t.Op, t.Value, err)
 	}
 	if !t.Compares() {
-		return c.yieldToLabel(t, c.is(t, want, now)), nil
+		return c.is(t, want, now), nil
 	}
 	all.wanted = append(all.wanted, &wanted{what: "numeric values in column " + t.Key, has: func(r feed.Row, _ kinds.Labels) bool {
 		_, ok := c.against(r, want, now)
@@ -201,9 +201,7 @@ func (p *Pane) columnFor(t filter.Term) *Column {
 	if c := match(func(c *Column) bool { return strings.EqualFold(strings.ReplaceAll(c.Title, " ", "-"), t.Key) }); c != nil {
 		return c
 	}
-	return match(func(c *Column) bool {
-		return strings.EqualFold(c.Key, t.Key) || c.isHeaded(t.Key) || c.wasCalled(t.Key)
-	})
+	return match(func(c *Column) bool { return strings.EqualFold(c.Key, t.Key) })
 }
 
 // filteredColumns returns the keys of the columns that the filter has conditions on.

@@ -10,13 +10,18 @@ import (
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 
 	"fathom/internal/figure"
+	"fathom/views"
 	"fathom/views/filter"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
 
-// word is the text of a cell, in the form that scripts get if there are two.
+// word is the text of a cell. A field that only JSON has goes by its value.
 func (c *Column) word(r feed.Row, now time.Time) string {
+	if c.Data && c.Value != nil {
+		return views.CellText(c.Value(r))
+	}
+
 	s, _ := c.Cell(r, now)
 	return s
 }
@@ -32,7 +37,8 @@ func (c *Column) is(t filter.Term, want limit, now time.Time) rowTest {
 		if got, ok := c.value(r); ok && want.isAmount {
 			return (got == want.amount || strings.EqualFold(text, t.Value)) == (t.Op != "!=")
 		}
-		return same(text) == (t.Op != "!=")
+		isVerdict := c.Key == "verdict" && c.Value != nil && same(views.CellText(c.Value(r))) // the cell may have a remark instead
+		return (same(text) || isVerdict) == (t.Op != "!=")
 	}
 }
 

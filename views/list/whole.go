@@ -135,9 +135,9 @@ func (p *Pane) whole(r feed.Row) Whole {
 		switch {
 		case text == "" || text == "-":
 		case c.long && w.Text == "":
-			w.Title, w.Text, w.Style = c.heading(), text, style
+			w.Title, w.Text, w.Style = c.Title, text, style
 		default:
-			w.More = append(w.More, WholeFact{c.heading(), text})
+			w.More = append(w.More, WholeFact{c.Title, text})
 		}
 	}
 

@@ -47,19 +47,6 @@ func TestRedMarksOnlyTheCause(t *testing.T) {
 	}
 }
 
-func TestFormerTitleStillWorks(t *testing.T) {
-	p := reasonsPane(t, 3, "It crashes.")
-	if these, _ := called(p.declared, "Known From"); these[0].Key != "source" {
-		t.Errorf("in a configuration, it means %q", these[0].Key)
-	}
-	if err := p.SetFilter("known-from=etcd-b"); err != nil {
-		t.Fatal(err)
-	}
-	if p.Sync(); p.Shown.Len() != 1 {
-		t.Errorf("the filter leaves %d rows", p.Shown.Len())
-	}
-}
-
 func TestEachRowHasOneLineAndOnlyCutTextIsRepeated(t *testing.T) {
 	long := strings.Repeat("It crashes right after its start.\n", 4) + "Finis"
 

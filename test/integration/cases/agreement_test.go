@@ -43,11 +43,12 @@ type printedRow struct {
 	objectID
 	Verdict, Why, Problem string
 
-	Cause, CausedBy string // of :faults
-	Object, State   string // of :routes
-	Parts           string // of :apps
-	Controller      string // of :operators
-	Failing         int
+	Cause      string
+	CausedBy   string // of :faults
+	Object     string // of :routes
+	Parts      string // of :apps
+	Controller string // of :operators
+	Failing    int
 }
 
 func (r printedRow) reason() string { return cmp.Or(r.Problem, r.Why) }
@@ -318,7 +319,7 @@ func (a *agreement) checkRoutes() {
 	}
 
 	isAboutOthers := func(r printedRow) bool {
-		isDuplicate := r.State == "hidden" && r.Verdict == "resting"
+		isDuplicate := r.Cause == "hidden" && r.Verdict == "resting"
 		return isDuplicate || r.isFault() && r.Why != "" && strings.Contains(ofCanaries, r.Why)
 	}
 

@@ -31,6 +31,6 @@ func TestProofReboot(t *testing.T) {
 		}
 	}
 
-	n.sh(t, `fathom print host -o json | jq -en 'input | map(select(.state != "fine")) | debug | length == 0'`)
+	n.sh(t, `fathom print host -o json | jq -en 'input | map(select(.verdict != "fine")) | debug | length == 0'`)
 	n.record(t, "working")
 }

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -310,10 +309,5 @@ func (p *auditPane) Print(wide bool) (views.Printed, bool, error) {
 		return views.Printed{}, false, nil
 	}
 
-	printed, ready, err := p.Pane.Print(wide)
-	if i := slices.Index(printed.Titles, summaryTitle); i >= 0 {
-		printed.Titles[i] = printedSummaryTitle
-	}
-
-	return printed, ready, err
+	return p.Pane.Print(wide)
 }

@@ -59,7 +59,7 @@ func TestScreenStatesProblemAndPrintKeepsTitle(t *testing.T) {
 		}
 
 		printed, ready, err := p.Print(false)
-		if err != nil || !ready || printed.Titles[2] != "WHAT SHOULD HOLD" || printed.Rows[0][2] != baselineTitle {
+		if err != nil || !ready || printed.Titles[2] != "SUMMARY" || printed.Rows[0][2] != baselineProblem {
 			t.Errorf("%v, %v: %v %v", ready, err, printed.Titles, printed.Rows)
 		}
 	})

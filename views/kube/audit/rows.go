@@ -84,21 +84,15 @@ func (r *row) style() theme.Style {
 	return theme.Default
 }
 
-// On screen a failed check states its problem. Scripts rely on print's header, and on the check's title below it.
-const (
-	summaryTitle        = "SUMMARY"
-	printedSummaryTitle = "WHAT SHOULD HOLD"
-)
-
+// summaryColumn states the problem of a failed check, and the requirement of any other.
 func summaryColumn() list.Column {
-	column := list.Styled(summaryTitle, "what", func(r *row) (string, theme.Style) {
+	column := list.Styled("SUMMARY", "what", func(r *row) (string, theme.Style) {
 		if r.depth == 0 && r.Status == audit.Fail {
 			return r.label(r.summary()), theme.Strong
 		}
 		return r.label(r.summary()), theme.Default
 	})
 
-	column.Printed = func(r feed.Row) string { return r.(*row).label(r.(*row).text) }
 	column.Text = func(b []byte, r feed.Row) []byte { return append(b, r.(*row).searchText()...) }
 
 	return column.WithPriority(0).WithMin(52).WithMax(72)
@@ -111,7 +105,7 @@ func (r *row) summary() string {
 	return r.check.Heading()
 }
 
-// searchText lets a filter find a row by what the screen shows and by what is printed.
+// searchText lets a filter find a row by what the screen shows and by the requirement, which JSON has.
 func (r *row) searchText() string {
 	if r.depth == 0 && r.Status == audit.Fail {
 		return r.label(r.summary()) + " " + r.text

@@ -48,11 +48,11 @@ func newApps(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		return all[slices.IndexFunc(all, func(k kube.Kind) bool { return k.Kind == a.MainKind })].Resource, a.Main
 	})}
 	return p, p.Found.List(env, r, list.Spec{
-		One: "application", None: "No applications" + kube.InWords(r.Namespace) + ".", Sort: "health",
+		One: "application", None: "No applications" + kube.InWords(r.Namespace) + ".", Sort: "status",
 		Columns: []list.Column{
 			kube.NamespaceColumn(),
 			list.Styled("NAME", "name", func(a A) (string, theme.Style) { return a.Name, theme.Strong }).WithWidth(20).WithMax(36).WithPriority(0),
-			list.Styled("HEALTH", "health", health).WithWidth(15).WithMax(24).WithPriority(0).Rules(),
+			list.Styled("STATUS", "status", health).WithWidth(15).WithMax(24).WithPriority(0).Rules().Twice(),
 			list.Ratio("READY", "ready", func(a A) (int32, int32) { return int32(a.Ready), int32(a.Desired) }),
 			list.Word("VERSION", "versions", versions).WithWidth(20).WithMax(28).WithPriority(2).Compared().
 				JSON(func(r feed.Row) any { return copyOf(r.(A).Versions) }),
@@ -65,7 +65,8 @@ func newApps(env *views.Env, r pane.Ref) (pane.Pane, error) {
 				JSON(func(r feed.Row) any { return copyOf(r.(A).Hosts) }),
 			list.Word("PARTS", "parts", parts).WithMax(60).OnlyWide(),
 			list.Word("GROUPED BY", "by", func(a A) string { return a.By }).WithMax(40).OnlyWide(),
-			kube.VerdictField(func(a A) finding.Verdict { return a.Verdict }),
+			list.VerdictColumn(func(a A) finding.Verdict { return a.Verdict }),
+			list.CauseColumn(func(a A) finding.Verdict { return a.Verdict }),
 			list.Data("previousVersions", func(a A) any { return copyOf(a.Previous) }),
 		},
 		Target: func(r feed.Row) (actions.Target, string) {

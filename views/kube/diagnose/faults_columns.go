@@ -33,8 +33,8 @@ func faultColumns(env *views.Env, selection string, isTree func() bool) []list.C
 		sinceColumn(env.AsOf).WithPriority(5),
 		whyColumn(),
 		list.When("READ", "readAt", func(e E) time.Time { return e.ReadAt }).OnlyWide(),
-		textField("level", func(e E) string { return faultLevels[e.Severity] }),
-		kube.VerdictField(func(e E) finding.Verdict { return e.Verdict }),
+		textField("severity", func(e E) string { return e.Severity.String() }),
+		list.VerdictColumn(func(e E) finding.Verdict { return e.Verdict }),
 		textField("pod", func(e E) string { return e.Pod }),
 		textField("evidence", E.Evidence),
 		textField("causedBy", func(e E) string { return diagnosis.Describe(e.CausedBy) }),
@@ -42,9 +42,6 @@ func faultColumns(env *views.Env, selection string, isTree func() bool) []list.C
 		involvedColumn(),
 	}
 }
-
-// faultLevels are the words for the severities in JSON.
-var faultLevels = [...]string{finding.Info: "minor", finding.Warning: "partial", finding.Critical: "down"}
 
 func textField(key string, text func(*diagnosis.Entry) string) list.Column {
 	return list.Data(key, func(e *diagnosis.Entry) any { return text(e) })
@@ -78,10 +75,10 @@ func signOf(th *theme.Theme, e *diagnosis.Entry) string {
 }
 
 func signColumn(env *views.Env) list.Column {
-	column := list.Styled("SIGN", "sign", func(e *diagnosis.Entry) (string, theme.Style) { return signOf(env.Theme, e), styleOf(env, e) })
+	column := list.Styled("", "sign", func(e *diagnosis.Entry) (string, theme.Style) { return signOf(env.Theme, e), styleOf(env, e) })
 	column.Unsearched = true
 
-	return column.Headed(" ").WithWidth(1).WithPriority(0).Rules().OnScreen().Twice()
+	return column.WithWidth(1).WithPriority(0).Rules().OnScreen().Twice()
 }
 
 func faultObjectColumn(selection string, isTree func() bool) list.Column {
@@ -130,7 +127,7 @@ func affectedColumn() list.Column {
 		return figure.Count(e.Affected)
 	})
 
-	return column.OnlyWide().OnScreen()
+	return column.OnlyWide()
 }
 
 // whyColumn shows all sentences. In JSON, the evidence and the suspect are fields of their own.

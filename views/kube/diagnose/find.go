@@ -84,7 +84,7 @@ func newFind(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		list.Word("LABELS", "labels", func(h H) string { return strings.ReplaceAll(string(h.Labels), ",", " ") }).WithPriority(3).Flex().WithMin(24).Long(),
 		kube.AgeColumn(),
 	}
-	if wanted.Address.IsValid() { // last, because scripts may already look for names with dots
+	if wanted.Address.IsValid() {
 		columns = append(columns, list.Word("MATCH", "match", func(h H) string { return cmp.Or(h.Role, "name") }).WithWidth(15).WithPriority(0))
 	}
 

@@ -111,7 +111,8 @@ func newXray(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			list.Word("KIND", "kind", func(n N) string { return n.Of.Kind }).WithWidth(11).WithMax(24).WithPriority(1),
 			list.Styled("STATE", "state", func(n N) (string, theme.Style) { return n.State, views.VerdictStyle(n.Verdict) }).WithWidth(12).WithMax(20).WithPriority(0).Rules(),
 			list.Word("WHY", "why", func(n N) string { return cmp.Or(n.Why, n.How) }).WithPriority(5).Flex().WithMin(24).Long(), // below the rows, there is room for it if the names need this
-			kube.VerdictField(func(n N) finding.Verdict { return n.Verdict }),
+			list.VerdictColumn(func(n N) finding.Verdict { return n.Verdict }),
+			list.CauseColumn(func(n N) finding.Verdict { return n.Verdict }),
 			list.Data("depth", func(n N) any { return len([]rune(n.Prefix)) / 3 }),
 			kube.AgeColumn().OnlyWide(),
 		},

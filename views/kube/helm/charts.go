@@ -114,6 +114,7 @@ func (r *releases) answer(ctx context.Context, lists scan.Lists) scan.Answer {
 
 		verdict := r.verdicts.Verdict(diagnosis.Release, &row.Meta)
 		row.Summary, row.health, row.problem = chart.Summary, verdict.Health, verdict.Why
+		row.cause = verdict.Cause
 		if shown == nil || *shown != row {
 			shown = &row
 		}

@@ -30,6 +30,7 @@ type releaseRow struct {
 
 	// Only the newest revision has a verdict.
 	health  finding.Health
+	cause   string
 	problem string
 }
 
@@ -104,8 +105,9 @@ func newHelm(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			list.Word("APP VERSION", "appVersion", func(h R) string { return h.App }).WithWidth(11).WithMax(24).WithPriority(2),
 			list.When("UPDATED", "updatedAt", R.updated).WithPriority(2),
 			list.Word("DESCRIPTION", "description", func(h R) string { return h.Description }).WithPriority(3).Flex().WithMin(20).Long(),
-			list.Word("PROBLEM", "problem", func(h R) string { return h.problem }).WithPriority(4).Flex().WithMin(16).OnlyWide().OnScreen(),
-			kube.VerdictField(func(h R) finding.Verdict { return finding.Verdict{Health: h.health} }),
+			list.Word("PROBLEM", "problem", func(h R) string { return h.problem }).WithPriority(4).Flex().WithMin(16).OnlyWide(),
+			list.VerdictColumn(func(h R) finding.Verdict { return h.verdict() }),
+			list.CauseColumn(func(h R) finding.Verdict { return h.verdict() }),
 		},
 		None: "no Helm releases found in " + in.Kind + "s",
 	}
@@ -132,3 +134,5 @@ func (r *releaseRow) style() theme.Style {
 		return views.VerdictStyle(finding.Verdict{Health: r.health})
 	}
 }
+
+func (r *releaseRow) verdict() finding.Verdict { return finding.Is(r.health, r.cause) }

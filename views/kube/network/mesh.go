@@ -123,13 +123,14 @@ func newMesh(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		kube.NamespaceColumn(), list.Word("NAME", "name", M.GetName).Styled(theme.Strong).WithWidth(18).WithMax(40).WithPriority(0),
 		list.Word("KIND", "kind", func(m M) string { return m.Object.Kind }).WithWidth(11).WithPriority(6),
 		list.Word("MESH", "mesh", func(m M) string { return m.Mesh }).WithWidth(7).WithPriority(3),
-		list.Styled("STATE", "state", func(m M) (string, theme.Style) { return m.Cause, views.VerdictStyle(m.Verdict) }).WithWidth(15).WithPriority(0).Rules(),
+		list.Styled("STATE", "state", func(m M) (string, theme.Style) { return m.Cause, views.VerdictStyle(m.Verdict) }).WithWidth(15).WithPriority(0).Rules().Twice(),
 		list.Word("PODS", "pods", func(m M) string { return fmt.Sprintf("%d/%d", m.In, m.All) }).Right().WithWidth(5).WithPriority(4),
 		number("SUCCESS", "success", 1, func(t *mesh.Traffic) float64 { return 100 * t.Good / (t.Good + t.Bad) }, "%.1f%%"),
 		number("RPS", "rps", 1, func(t *mesh.Traffic) float64 { return t.Good + t.Bad }, "%.1f"),
 		number("P50", "p50Ms", 5, latency(0.5), "%.0fms"), number("P95", "p95Ms", 2, latency(0.95), "%.0fms"), number("P99", "p99Ms", 5, latency(0.99), "%.0fms"),
 		list.Word("WHY", "why", func(m M) string { return m.Why }).WithPriority(7).Flex().WithMin(30).Long(),
-		kube.VerdictField(func(m M) finding.Verdict { return m.Verdict }),
+		list.VerdictColumn(func(m M) finding.Verdict { return m.Verdict }),
+		list.CauseColumn(func(m M) finding.Verdict { return m.Verdict }),
 	}})
 }
 

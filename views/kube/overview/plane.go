@@ -184,7 +184,6 @@ func (d *data) apiLine(now time.Time) line {
 		if d.health.Down { // only the heartbeat tells a server that hangs from one that cannot be reached
 			l.status = d.health.Name()
 		}
-		l.released = string(cluster.Unreachable)
 		facts = append([]string{livez.Err}, facts...)
 		if !d.health.LastOK.IsZero() {
 			facts = append([]string{"last response " + figure.Age(now.Sub(d.health.LastOK)) + " ago"}, facts...)

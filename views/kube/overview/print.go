@@ -32,7 +32,6 @@ type line struct {
 	level           theme.Style
 	name            string
 	status          string // the state as text
-	released        string // if set, print has this status, which scripts know
 	detail          string
 	namespace, kind string
 	value, total    *int64
@@ -73,7 +72,6 @@ func (p *overview) Print(bool) (views.Printed, bool, error) {
 	}
 	add := func(section string, lines []line) {
 		for _, l := range lines {
-			l.status = cmp.Or(l.released, l.status)
 			out.Rows = append(out.Rows, []string{section, l.name, levelWord(l.level), l.status, kube.JoinDotted(l.detail, l.stale)})
 			out.Values = append(out.Values, []any{section, l.name, levelWord(l.level), l.status, l.detail, l.namespace, l.kind, number64(l.value),
 				number64(l.total), l.unit, list.TimeValue(l.at), l.stale != ""})

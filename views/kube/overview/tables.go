@@ -70,7 +70,7 @@ func (d *data) firstWorkloads(n int) (first []*kinds.WorkloadRow, all int) {
 
 // stateOf returns the word for the verdict on a workload, and its colour.
 func stateOf(w *kinds.WorkloadRow) (string, theme.Style) {
-	return kube.WorkloadState(w), views.VerdictStyle(kinds.VerdictOf(w))
+	return kube.VerdictWord(kinds.VerdictOf(w)), views.VerdictStyle(kinds.VerdictOf(w))
 }
 
 // workloadsPanel lists the workloads of a namespace.

@@ -61,8 +61,6 @@ func shortBytes(have, total int64) string {
 // isLowerBound reports whether the requests of some pods on the nodes are unknown.
 func (p *placement) isLowerBound() bool {
 	switch q := p.pic.query; {
-	case p.printing:
-		return p.lacksPods()
 	case q.usage != nil || q.cluster != nil:
 		return false
 	default:

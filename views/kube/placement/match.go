@@ -59,16 +59,13 @@ func parseFilter(expr string) (filter.Filter, error) {
 	return filter.Parse(expr)
 }
 
-// matchFilter returns nil for an empty filter. Scheduled pods only count if withPods is set.
-func matchFilter(text filter.Filter, withPods bool) *matcher {
+// matchFilter returns nil for an empty filter.
+func matchFilter(text filter.Filter) *matcher {
 	if text.IsEmpty() {
 		return nil
 	}
 
-	either := text
-	if withPods {
-		either, _ = parseFilter(text.String()) // it has been parsed as text
-	}
+	either, _ := parseFilter(text.String()) // it has been parsed as text
 
 	return &matcher{
 		label: "/" + text.String(), narrows: true,
@@ -82,7 +79,7 @@ func matchFilter(text filter.Filter, withPods bool) *matcher {
 
 			// Nearly every node has a pod that a negation matches, so it could exclude none.
 			matches := func(text string) bool { return either.Match(text, pod.Labels) }
-			return withPods && !text.Not && (matches(pod.Name) || matches(pod.Status) || matches(pod.Namespace+"/"+pod.Name))
+			return !text.Not && (matches(pod.Name) || matches(pod.Status) || matches(pod.Namespace+"/"+pod.Name))
 		},
 	}
 }

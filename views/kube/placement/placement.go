@@ -41,7 +41,6 @@ type placement struct {
 	showsUsage bool
 	meter      *kube.Meter
 	cluster    *watchers.Derived[nodeRequests] // only while the pane shows some namespaces
-	printing   bool
 
 	cursor string // identity of the selected item
 	pos    int    // its position in pic, where the cursor stays if the item disappears
@@ -68,7 +67,7 @@ func newPlacement(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		return nil, err
 	}
 	p := &placement{env: env, Filtered: views.Filtered{Opened: r, Expr: f}, snap: &watchers.DerivedSnapshot[placed]{}, pic: &placed{}}
-	p.lay.grid, p.filtered = newPlacedGrid(p.pic, 1), matchFilter(f, true)
+	p.lay.grid, p.filtered = newPlacedGrid(p.pic, 1), matchFilter(f)
 	p.meter = kube.NewMeter(*kube.NodeKind().Uses)
 	return p, nil
 }
@@ -77,7 +76,7 @@ func (p *placement) Open() {
 	if p.source != nil {
 		return
 	}
-	if p.Opened.Namespace != "" && !p.printing {
+	if p.Opened.Namespace != "" {
 		p.cluster = summary.DerivePlacement(p.env.Hub, "", sumRequests)
 	}
 	if p.showsUsage {
@@ -234,7 +233,7 @@ func (p *placement) SetFilter(expr string) error {
 	if f.String() == p.Expr.String() {
 		return nil
 	}
-	p.Expr, p.filtered = f, matchFilter(f, !p.printing)
+	p.Expr, p.filtered = f, matchFilter(f)
 	p.ask()
 	return nil
 }

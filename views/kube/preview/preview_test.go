@@ -152,7 +152,7 @@ func TestPreviewOfAWorkload(t *testing.T) {
 	srv.Set(shopPath+"pods/web-0/log", "2026-11-21T09:59:48Z panic: cannot reach db.shop:5432\n")
 	srv.Set(shopPath+"events", listJSON("Event"))
 	p := previewOf(t, srv, kinds.Deployments(), "Deployment", "web", "d")
-	testviews.MustSay(t, testviews.Frame(p, 62, 40), "failing · ready 1/2", "Pods 1 failing, 1 running", "web-0 CrashLoopBackOff: exit code 1: no database",
+	testviews.MustSay(t, testviews.Frame(p, 62, 40), "degraded · ready 1/2", "Pods 1 failing, 1 running", "web-0 CrashLoopBackOff: exit code 1: no database",
 		"Logs from app, which crashed 12s ago in web-0", "panic", "Rollout 1 of 2 updated replicas available", "Image shop/web:2", "No events.")
 }
 

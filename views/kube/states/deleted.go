@@ -71,7 +71,7 @@ func newDeleted(env *views.Env, r pane.Ref) (_ pane.Pane, err error) {
 	p.Pane, err = list.New(env, r, list.Spec{
 		One: "deletion", Sort: "deletedAt", Ages: true,
 		Columns: []list.Column{
-			list.When("DELETED", "deletedAt", func(d R) time.Time { return d.At }).AsClock(dateOfDeletion, env.AsOf),
+			list.When("DELETED", "deletedAt", func(d R) time.Time { return d.At }).AsClock(dateOfDeletion),
 			list.Word("KIND", "kind", func(d R) string { return d.Kind }).WithMax(24).WithPriority(0),
 			kube.NamespaceColumn(), list.NameColumn(), user, candidates,
 			list.Word("RESOURCE", "resource", func(d R) string { return d.Of.GroupResource().String() }).OnlyWide(),

@@ -61,17 +61,10 @@ func formatTime(at, now time.Time) string {
 	}
 }
 
-func formatAbsolute(entry *history.Change) string {
-	return kube.MarkEstimate(entry, entry.At.Local().Format(time.DateTime+" MST"))
-}
-
 func dateOf(r feed.Row) (time.Time, bool) { return r.(*row).At, r.(*row).Estimated }
 
 func timeColumn() list.Column {
-	column := list.When("TIME", "time", func(r *row) time.Time { return r.At }).AsClock(dateOf, time.Now)
-	column.Printed = func(r feed.Row) string { return formatAbsolute(r.(*row).Change) }
-
-	return column
+	return list.When("TIME", "time", func(r *row) time.Time { return r.At }).AsClock(dateOf)
 }
 
 func objectColumn() list.Column {

@@ -52,7 +52,9 @@ func newVirt(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			list.Word("INSTANCE", "instance", func(m M) string { return m.Instance }).WithWidth(10).WithPriority(5),
 			list.Word("POD", "pod", func(m M) string { return m.Pod }).WithWidth(24).WithMax(56).WithPriority(4).Names(),
 			list.Word("WHY", "why", func(m M) string { return mask.Line(m.Why) }).WithPriority(3).Flex().WithMin(30).Long(),
-			list.Data("kind", func(m M) any { return m.Kind }), kube.VerdictField(func(m M) finding.Verdict { return m.Verdict }),
+			list.Data("kind", func(m M) any { return m.Kind }),
+			list.VerdictColumn(func(m M) finding.Verdict { return m.Verdict }),
+			list.CauseColumn(func(m M) finding.Verdict { return m.Verdict }),
 		},
 	})
 }

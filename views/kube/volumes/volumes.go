@@ -109,7 +109,7 @@ func newVolumes(env *views.Env, r pane.Ref) (pane.Pane, error) {
 					return c.Cause, views.VerdictStyle(c.Verdict)
 				}
 				return kube.VerdictWord(c.Verdict), views.VerdictStyle(c.Verdict)
-			}).WithWidth(15).WithPriority(0).Rules(),
+			}).WithWidth(15).WithPriority(0).Rules().Twice(),
 			list.Word("SIZE", "size", func(c C) string {
 				if c.Wanted != "" && c.Size != "" {
 					return c.Size + ">" + c.Wanted
@@ -124,7 +124,9 @@ func newVolumes(env *views.Env, r pane.Ref) (pane.Pane, error) {
 			list.When("LATEST", "latestSnapshot", func(c C) time.Time { return c.Latest }).OnlyWide(),
 			list.Word("VOLUME", "volume", func(c C) string { return c.Volume }).OnlyWide(),
 			list.Word("WHY", "why", func(c C) string { return strings.TrimSpace(c.Why) }).WithPriority(3).Flex().WithMin(24).Long(),
-			list.Data("wanted", func(c C) any { return c.Wanted }), list.Data("tried", func(c C) any { return c.Tried }), kube.VerdictField(func(c C) finding.Verdict { return c.Verdict }),
+			list.Data("wanted", func(c C) any { return c.Wanted }), list.Data("tried", func(c C) any { return c.Tried }),
+			list.VerdictColumn(func(c C) finding.Verdict { return c.Verdict }),
+			list.CauseColumn(func(c C) finding.Verdict { return c.Verdict }),
 		},
 	})
 }

@@ -1,4 +1,4 @@
 command: dags -A
 identity: [dag, task]
-claims: [state]
+claims: [cause]
 needs: [pods]

@@ -1,6 +1,6 @@
 command: mesh store
 identity: [name]
-claims: [state, verdict]
+claims: [cause, verdict]
 needs: [pods]
 weaker:
   namespaces:

@@ -1,4 +1,4 @@
 command: operators
 identity: [name]
-claims: [state, verdict]
+claims: [cause, verdict]
 warns: [endpointslices.discovery.k8s.io, events, namespaces, pods, replicasets.apps, services]

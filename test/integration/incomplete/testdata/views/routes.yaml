@@ -1,5 +1,5 @@
 command: routes -A
 identity: [object, host, path]
-claims: [state, verdict]
+claims: [cause, verdict]
 needs: [services]
 warns: [deployments.apps, statefulsets.apps, pods, secrets, events]

@@ -1,6 +1,6 @@
 command: volumes -A
 identity: [namespace, name]
-claims: [state, verdict]
+claims: [cause, verdict]
 needs: [persistentvolumeclaims]
-unknown: [bound, no volume yet] # only the phase; the verdict is unknown
+unknown: [bound] # only the phase; the verdict is unknown
 warns: [events]
