@@ -57,7 +57,7 @@ func TestClaims(t *testing.T) {
 		"down not attached CSI driver ebs has not": {pod("db", "a", waits), attached("pv", "a", "attached: false")},
 		"down no scheduler Pod db sets":            {late, unbound(""), pod("db", "a", waits)},
 		"fine unused ":                             nil,
-		"resting no pod yet Pod db":          {late, unbound(""), pod("db", "", waits)},
+		"resting no pod yet Pod db":                {late, unbound(""), pod("db", "", waits)},
 		"down volume The PVC is not bound yet. The provisioner for StorageClass gp3 reports no": {late, unbound("volume.kubernetes.io/selected-node: a"), pod("db", "", waits)},
 		"down on another node Pod new needs the volume on node a, but it is still attached to b and used by pod old. Node b is unreachable": {pod("new", "a", waits), pod("old", "b", "phase: Running"),
 			attached("pv", "b", "attached: true"), `{apiVersion: v1, kind: Node, metadata: {name: b}, status: {conditions: [{type: Ready, status: Unknown}]}}`},
