@@ -38,7 +38,31 @@ func (c *creation) isAbsent(ref ownership.Ref) bool {
 }
 
 // unchecked names what could not be read, and why.
-func (c *creation) unchecked() []string {
+func (c *creation) unchecked() []string { return c.describeUnread(func(listed) bool { return true }) }
+
+// uncheckedFor names what could keep a pod from being created, but could not be read.
+func (c *creation) uncheckedFor(pod *corev1.Pod, mayCall func(admissionv1.ValidatingWebhook) bool) []string {
+	needed := sets.New(
+		listed{"ResourceQuota", pod.Namespace}, listed{"LimitRange", pod.Namespace},
+		listed{kind: "MutatingWebhookConfiguration"}, listed{kind: "ValidatingWebhookConfiguration"},
+	)
+
+	refs := append(prerequisitesOf(pod), ownership.ControllerOf(pod))
+	for _, hook := range c.hooks {
+		if mayCall(hook) {
+			refs = append(refs, serviceOf(hook))
+		}
+	}
+	for _, ref := range refs {
+		if c.named[ref] == nil {
+			needed.Insert(listed{ref.Kind, ref.Namespace})
+		}
+	}
+
+	return c.describeUnread(needed.Has)
+}
+
+func (c *creation) describeUnread(matters func(listed) bool) []string {
 	names := map[string]string{
 		"MutatingWebhookConfiguration": "admission webhooks", "ValidatingWebhookConfiguration": "admission webhooks",
 		"Service": "admission webhooks", "PriorityClass": "PriorityClasses", "RuntimeClass": "RuntimeClasses",
@@ -51,7 +75,7 @@ func (c *creation) unchecked() []string {
 		if !isIrregular {
 			name = list.kind + "s"
 		}
-		if level := coverage.LevelOf(err); level > coverage.NotServed {
+		if level := coverage.LevelOf(err); level > coverage.NotServed && matters(list) {
 			all.Insert(name + reasons[level])
 		}
 	}

@@ -5,8 +5,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
+	admissionv1 "k8s.io/api/admissionregistration/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -224,6 +226,11 @@ func (s *simulation) conclude(r *replacement) (Outcome, string) {
 	}
 	for _, what := range s.before.Unjudged(r.next) {
 		r.doubt("not checked: " + what)
+	}
+
+	mayCall := func(hook admissionv1.ValidatingWebhook) bool { return s.before.mayCall(hook, r.next) }
+	if unread := s.creation.uncheckedFor(r.next, mayCall); len(unread) > 0 {
+		r.doubt("not checked: " + strings.Join(unread, ", "))
 	}
 
 	release := "its node is deleted"
