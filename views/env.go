@@ -13,6 +13,7 @@ import (
 	"fathom/actions/journal"
 	"fathom/analysis/airflow"
 	"fathom/analysis/diagnosis"
+	"fathom/analysis/forecast"
 	"fathom/analysis/history"
 	"fathom/analysis/outage"
 	"fathom/backup"
@@ -209,7 +210,7 @@ func (e *Env) Act(a actions.Action, input string, t actions.Target) tea.Msg {
 // Diagnosis returns the one diagnosis of the hub's objects.
 func (e *Env) Diagnosis() *diagnosis.Service {
 	if known := e.diagnosis.Load(); known == nil || known.Hub() != e.Hub {
-		e.diagnosis.CompareAndSwap(known, diagnosis.New(e.Hub, e.Source))
+		e.diagnosis.CompareAndSwap(known, diagnosis.New(e.Hub, e.Source).ComparingRollouts(forecast.Reviewers))
 	}
 
 	return e.diagnosis.Load()

@@ -138,6 +138,9 @@ func (v *Incidents) Reread(resource schema.GroupResource) { v.search.asked.Rerea
 // UnreadLogs returns of how many failing pods the log has not been read, or could not be.
 func (v *Incidents) UnreadLogs() int { return int(v.search.unreadLogs.Load()) }
 
+// Unmeasured returns what the search has left out.
+func (v *Incidents) Unmeasured() Unmeasured { return v.search.Unmeasured() }
+
 // VolumeDoubt is [Kubelets.Doubt].
 func (v *Incidents) VolumeDoubt() string {
 	if kubelets := v.search.requested().Kubelets; kubelets != nil {

@@ -11,7 +11,6 @@ import (
 
 	"fathom/analysis/diagnosis/internal/engine"
 	"fathom/cluster"
-	"fathom/internal/coverage"
 	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/scan"
@@ -33,9 +32,7 @@ type search struct {
 	ended      atomic.Pointer[[]*Entry]
 	starting   atomic.Pointer[[]*Entry]
 
-	unreviewed  atomic.Pointer[coverage.Gap]
-	looking     sync.Mutex // guards regressions
-	regressions regressions
+	running sync.Mutex // held by Run, so that one that ends cannot withdraw the doomed starts of the next
 
 	linking sync.Mutex
 	linked  linked
@@ -132,9 +129,6 @@ func (s *search) Progress() scan.Progress {
 	if progress.Done && s.request.Load() != nil && s.examined.Load() != s.runs.Load() {
 		progress.Done, progress.Refining = false, "reading logs"
 	}
-	if gap := s.unreviewed.Load(); gap != nil && gap.Level > coverage.NotServed {
-		progress.Gaps = append(progress.Gaps, *gap)
-	}
 
 	return progress
 }
@@ -142,6 +136,10 @@ func (s *search) Progress() scan.Progress {
 // Run implements [scan.Sweep].
 func (s *search) Run(ctx context.Context, changed func()) {
 	thisRun, wake := s.runs.Load(), make(chan struct{}, 1)
+
+	s.running.Lock()
+	defer s.running.Unlock()
+	defer s.SetDoomed(nil)
 
 	workers := s.cluster.Hub.Group()
 	defer workers.Stop()
@@ -162,28 +160,32 @@ func (s *search) Run(ctx context.Context, changed func()) {
 }
 
 func (s *search) keepExamining(ctx context.Context, thisRun int64, wake <-chan struct{}, changed func()) {
-	const checkEvery, lookFurtherEvery = 2 * time.Second, 6 * time.Second
+	const checkEvery, checkStartsEvery = 2 * time.Second, 6 * time.Second
 
-	var lookedFurther time.Time
+	var checkedStarts time.Time
 
 	for ; ctx.Err() == nil; run.Sleep(ctx, checkEvery, wake) {
 		hub := s.cluster.Hub
 		hasAllFaults := s.Subscription.Progress().Done
 		mayBeginEarly := s.HasCommonKinds() && hub.ListsAtOnce() > 1
 
-		if s.request.Load() == nil || !hasAllFaults && !mayBeginEarly {
+		if s.request.Load() == nil {
+			s.SetDoomed(nil)
+			continue
+		}
+		if !hasAllFaults && !mayBeginEarly {
 			continue
 		}
 
 		if !hub.Health().Down {
 			s.examineDue(ctx, hasAllFaults, changed)
 		}
-		if hasAllFaults && !hub.Health().Down && time.Since(lookedFurther) >= lookFurtherEvery {
-			s.lookFurther(watchers.Unasked(ctx), changed)
-			lookedFurther = time.Now()
+		if hasAllFaults && !hub.Health().Down && time.Since(checkedStarts) >= checkStartsEvery {
+			s.SetDoomed(s.findDoomedStarts(watchers.Unasked(ctx), changed))
+			checkedStarts = time.Now()
 		}
 
-		if hasAllFaults && s.HasFurther() && ctx.Err() == nil && s.examined.Swap(thisRun) != thisRun {
+		if hasAllFaults && s.HasDoomed() && ctx.Err() == nil && s.examined.Swap(thisRun) != thisRun {
 			changed()
 		}
 	}
@@ -205,26 +207,5 @@ func (s *search) examineDue(ctx context.Context, hasAllFaults bool, changed func
 	// Which pods the budget covers must not depend on the order in which kinds arrive.
 	if due := s.examiner.due(s.members()); hasAllFaults || len(due) <= budget {
 		s.examiner.examineAll(watchers.Unasked(ctx), s.cluster, due[:min(len(due), budget)], changed)
-	}
-}
-
-// lookFurther finds the faults that take the logs of starting pods, or earlier revisions.
-func (s *search) lookFurther(ctx context.Context, changed func()) {
-	s.looking.Lock()
-	defer s.looking.Unlock()
-
-	faults, gap := s.findDoomedStarts(ctx, changed), coverage.Gap{}
-	if reviewer := s.requested().Reviewer; reviewer != nil {
-		var found []*Fault
-		found, gap = s.regressions.update(ctx, s, reviewer)
-		faults = append(faults, found...)
-	}
-	if ctx.Err() != nil {
-		return
-	}
-
-	s.SetFurther(faults)
-	if before := s.unreviewed.Swap(&gap); ptr.Deref(before, coverage.Gap{}).Why != gap.Why {
-		changed()
 	}
 }

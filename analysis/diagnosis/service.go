@@ -37,6 +37,12 @@ func New(hub *watchers.Hub, chooser *stored.Chooser) *Service {
 	}
 }
 
+// ComparingRollouts has all verdicts include what a rollout has broken, and returns the service. Call it before any other method.
+func (e *Service) ComparingRollouts(with Reviewers) *Service {
+	e.engine.CompareRollouts(with)
+	return e
+}
+
 // Hub returns where the objects come from.
 func (e *Service) Hub() *watchers.Hub { return e.sources.Hub }
 

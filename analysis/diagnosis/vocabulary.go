@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"context"
 	"time"
 
 	"fathom/analysis/diagnosis/internal/engine"
@@ -25,6 +26,8 @@ type (
 	Reason       = rules.Reason
 	Regression   = rules.Regression
 	Reviewer     = rules.Reviewer
+	Reviewers    = rules.Reviewers
+	Unmeasured   = engine.Unmeasured
 	Kubelets     = storagerules.Kubelets
 )
 
@@ -52,6 +55,11 @@ func StopsTraffic(c Check) bool { return networkrules.StopsTraffic(c) }
 
 // Misdirects is [networkrules.Misdirects].
 func Misdirects(cause string) bool { return networkrules.Misdirects(cause) }
+
+// FaultOfRegression is [engine.FaultOfRegression].
+func FaultOfRegression(ctx context.Context, hub *watchers.Hub, r Regression) *Fault {
+	return engine.FaultOfRegression(ctx, hub, r)
+}
 
 // AlmostFull is from how many percent on a volume has a fault.
 const AlmostFull = storagerules.AlmostFull

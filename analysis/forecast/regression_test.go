@@ -58,7 +58,7 @@ func TestRegressionLastsUntilItIsRepaired(t *testing.T) {
 			origin.PutYAML(t, fmt.Sprintf(movedPort, time.Now().Add(-age).UTC().Format(time.RFC3339), owner), fmt.Sprintf(service, 8000))
 
 			hub := origin.Hub(t)
-			incidents := diagnosis.New(hub, nil).Incidents(hub.Group(), diagnosis.Scope{}, &diagnosis.Request{Reviewer: forecast.ReviewRollouts})
+			incidents := diagnosis.New(hub, nil).ComparingRollouts(forecast.Reviewers).Incidents(hub.Group(), diagnosis.Scope{}, nil)
 			defer incidents.Close()
 
 			rows := incidents.Feed(feed.Query{})

@@ -26,6 +26,18 @@ type lastRollout struct {
 	gap      coverage.Gap
 }
 
+// Reviewers are for [diagnosis.Service.ComparingRollouts].
+var Reviewers = diagnosis.Reviewers{Review: ReviewRollouts, IsRoutine: isRoutineRollout}
+
+func isRoutineRollout(ctx context.Context, hub *watchers.Hub, workload kinds.ObjectName) bool {
+	r := &lastRollout{workload: workload}
+	if gap := r.read(ctx, hub); gap.Level >= coverage.Forbidden {
+		return false
+	}
+
+	return r.change.After == nil || showsOnlyInPods(r.change)
+}
+
 // ReviewRollouts is a [diagnosis.Reviewer].
 func ReviewRollouts(ctx context.Context, hub *watchers.Hub, workloads []kinds.ObjectName) ([]diagnosis.Regression, []coverage.Gap) {
 	return reviewRollouts(ctx, hub, workloads, func(Change) bool { return true })

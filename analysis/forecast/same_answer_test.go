@@ -19,7 +19,7 @@ var stalledOn = regexp.MustCompile(`on unreachable nodes \(([^,)]+)`)
 
 func TestFollowAndFaultsSayWhatWasForecast(t *testing.T) {
 	count := forecast.EachTemplateChange(t, func(t *testing.T, applied forecast.Applied) {
-		service := diagnosis.New(applied.Hub, nil)
+		service := diagnosis.New(applied.Hub, nil).ComparingRollouts(forecast.Reviewers)
 		entries := faultsOf(t, service)
 		end, said := follow(t, service, applied.Workload)
 
@@ -70,7 +70,7 @@ func faultsOf(t *testing.T, service *diagnosis.Service) (all []*diagnosis.Entry)
 	group := service.Hub().Group()
 	defer group.Stop()
 
-	incidents := service.Incidents(group, diagnosis.Scope{}, &diagnosis.Request{Reviewer: forecast.ReviewRollouts})
+	incidents := service.Incidents(group, diagnosis.Scope{}, &diagnosis.Request{})
 	defer incidents.Close()
 
 	rows := incidents.Feed(feed.Query{})

@@ -41,7 +41,10 @@ func (c *cluster) namespaceOf(p *pod) *metav1.ObjectMeta {
 // Meshed is a workload with its pods in a mesh.
 type Meshed struct {
 	scan.Line
-	finding.Verdict
+	finding.Verdict // on its membership
+	// OfWorkload is the diagnosis' verdict, for the caller to fill in.
+	OfWorkload finding.Verdict
+
 	Mesh    string
 	In, All int
 	Proxies []string      // its pods that run a proxy of Linkerd

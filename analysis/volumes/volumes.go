@@ -203,25 +203,26 @@ func (s *storage) follow(c *claim, verdict finding.Verdict, pods []*attach.Pod) 
 		}
 	}
 	r.Attached = s.Attached(r.Volume)
-	r.Fact, r.Unread = "", "" // this view has a column for the usage
+	r.Fact = "" // this view has a column for the usage
+	seemsFine := r.Health == finding.Fine || r.IsUnmeasured()
 
 	unused := len(pods) == 0 && !s.podsUnread(c.Namespace)
 	switch {
 	case c.pending: // its verdict says why
 	case c.status.AllocatedResourceStatuses[corev1.ResourceStorage] == corev1.PersistentVolumeClaimNodeResizePending && unused:
 		r.Why += " Start a pod that mounts the PVC to finish the resize."
-	case r.Health == finding.Fine && unused:
+	case seemsFine && unused:
 		r.Cause = "unused"
 	}
 	for _, p := range pods {
-		if s.Lost(p.Node) && r.Health == finding.Fine { // a remark: the fault is the node's
+		if s.Lost(p.Node) && seemsFine { // a remark: the fault is the node's
 			r.Cause, r.Why = diagnosis.NodeLost, "Pod "+p.Name+" mounts the PVC on node "+p.Node+", which has stopped posting status."
 			return r
 		}
 	}
 
 	isUnexplained := r.Health == finding.Unknown && r.Cause == ""
-	if gap := s.gapOf(c, pods); gap != "" && (r.Health == finding.Fine || isUnexplained) {
+	if gap := s.gapOf(c, pods); gap != "" && (seemsFine || isUnexplained) {
 		r.Verdict = finding.Is(finding.Unknown, "bound")
 		r.Why = gap
 	}

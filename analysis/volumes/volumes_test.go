@@ -51,12 +51,12 @@ func TestClaims(t *testing.T) {
 		"down volume The PVC is not bound yet. Provisioner ebs.csi.aws.com reports no": {late, unbound("volume.kubernetes.io/selected-node: a, volume.kubernetes.io/storage-provisioner: ebs.csi.aws.com")},
 		"progressing no driver": {pod("db", "c", waits), `{apiVersion: v1, kind: Node, metadata: {name: c, creationTimestamp: "` + time.Now().Add(time.Hour).Format(time.RFC3339) + `"}}`},
 
-		"fine  ":                 {pod("db", "a", "phase: Running"), attached("pv", "a", "attached: true")},
-		"fine node lost Pod old": {pod("old", "b", "phase: Running"), `{apiVersion: v1, kind: Node, metadata: {name: b}, status: {conditions: [{type: Ready, status: Unknown}]}}`},
-		"fine ":                  {pod("db", "c", waits+`, containerStatuses: [{name: db, state: {waiting: {reason: ImagePullBackOff}}}]`)},
+		"unknown usage unknown ":                   {pod("db", "a", "phase: Running"), attached("pv", "a", "attached: true")},
+		"unknown node lost Pod old":                {pod("old", "b", "phase: Running"), `{apiVersion: v1, kind: Node, metadata: {name: b}, status: {conditions: [{type: Ready, status: Unknown}]}}`},
+		"unknown usage unknown":                    {pod("db", "c", waits+`, containerStatuses: [{name: db, state: {waiting: {reason: ImagePullBackOff}}}]`)},
 		"down not attached CSI driver ebs has not": {pod("db", "a", waits), attached("pv", "a", "attached: false")},
 		"down no scheduler Pod db sets":            {late, unbound(""), pod("db", "a", waits)},
-		"fine unused ":                             nil,
+		"unknown unused ":                          nil,
 		"resting no pod yet Pod db":                {late, unbound(""), pod("db", "", waits)},
 		"down volume The PVC is not bound yet. The provisioner for StorageClass gp3 reports no": {late, unbound("volume.kubernetes.io/selected-node: a"), pod("db", "", waits)},
 		"down on another node Pod new needs the volume on node a, but it is still attached to b and used by pod old. Node b is unreachable": {pod("new", "a", waits), pod("old", "b", "phase: Running"),
@@ -76,7 +76,7 @@ func TestClaims(t *testing.T) {
 		if got := fmt.Sprint(c.Health, " ", c.Cause, " ", c.Why); !strings.HasPrefix(got, want) {
 			t.Errorf("%s\nwant %s", got, want)
 		}
-		if c.Volume == "" || c.Health == finding.Unknown { // the evaluator goes by events there, and by the node
+		if c.Volume == "" || c.Health == finding.Unknown && !c.IsUnmeasured() { // the evaluator goes by events there, and by the node
 			continue
 		}
 		h := o.Hub(t)

@@ -39,5 +39,18 @@ func Faulty(f Finding) Verdict {
 // Is returns a verdict that is no fault.
 func Is(h Health, cause string) Verdict { return Verdict{h, Finding{Cause: cause}} }
 
+// Unmeasured withdraws a pass, because a measurement that could show a fault was not taken. cause says so in a word or two,
+// and unread in a sentence. Any other verdict stays.
+func (v Verdict) Unmeasured(cause, unread string) Verdict {
+	if v.Health != Fine {
+		return v
+	}
+
+	return Verdict{Unknown, Finding{Cause: cause, Unread: unread}}
+}
+
+// IsUnmeasured reports whether an object is fine as far as it was looked at, but unknown for want of a measurement.
+func (v Verdict) IsUnmeasured() bool { return v.Health == Unknown && v.Unread != "" }
+
 // Equal reports whether two verdicts say the same.
 func (v Verdict) Equal(w Verdict) bool { return v.Health == w.Health && v.Finding.Equal(w.Finding) }

@@ -37,10 +37,10 @@ func TestClaimLeadsWithItsUsage(t *testing.T) {
 		"fine":        {stats: stats(940, 60), cell: "94% used", verdict: "fine"},
 		"shared":      {stats: stats(4000, 6000), cell: "disk 40% used", verdict: "fine"},
 		"almost full": {stats: stats(980, 20), cell: "98% used, degraded", verdict: "degraded", problem: "The volume is 98% full, with 19.1 MiB left."},
-		"tenant":      {stats: forbidden, cell: "not measured (forbidden)", verdict: "fine", problem: kubelet.Denied},
-		"print":       {stats: stats(980, 20), isPrinting: true, cell: "usage unknown", verdict: "fine", problem: unmeasured},
-		"linked":      {stats: stats(980, 20), isLinked: true, cell: "usage unknown", verdict: "fine", problem: unmeasured},
-		"read-only":   {stats: stats(980, 20), readOnly: true, cell: "usage unknown", verdict: "fine", problem: unmeasured},
+		"tenant":      {stats: forbidden, cell: "not measured (forbidden)", verdict: "unknown", problem: kubelet.Denied},
+		"print":       {stats: stats(980, 20), isPrinting: true, cell: "usage unknown", verdict: "unknown", problem: unmeasured},
+		"linked":      {stats: stats(980, 20), isLinked: true, cell: "usage unknown", verdict: "unknown", problem: unmeasured},
+		"read-only":   {stats: stats(980, 20), readOnly: true, cell: "usage unknown", verdict: "unknown", problem: unmeasured},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

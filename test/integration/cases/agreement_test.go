@@ -70,6 +70,7 @@ type agreement struct {
 	byResource map[kinds.Resource][]*judgedObject
 	byID       map[objectID]*judgedObject
 	faults     []*diagnosis.Fault
+	slowStarts []*diagnosis.Fault
 
 	opensAllTrees bool
 }
@@ -85,6 +86,7 @@ func (a *agreement) check(ctx context.Context, t *testing.T, env *views.Env) {
 
 	whileSubscribed(ctx, t, env, everything, func(all *diagnosis.Subscription) {
 		a.faults = all.Faults()
+		a.slowStarts = all.SlowStarts()
 
 		for _, objects := range a.byResource {
 			for _, o := range objects {
@@ -105,6 +107,8 @@ func (a *agreement) check(ctx context.Context, t *testing.T, env *views.Env) {
 	for _, o := range a.byID {
 		switch {
 		case o.verdict.Cause == "certificate": // moving the cursor must not read a Secret
+		case o.verdict.Health == finding.Fine && servesTLS(o):
+			a.checkPreview(o, finding.Is(finding.Unknown, "TLS not checked"), "the preview")
 		case o.of.GVR == kinds.Namespaces():
 			a.checkPreview(o, a.verdictByRow(o), "the preview")
 		default:
@@ -163,6 +167,9 @@ func (a *agreement) checkFaults(rows []printedRow) {
 			continue
 		}
 
+		if row.isFault() && o.verdict.Health == finding.Progressing && a.readsLogOf(o) {
+			continue
+		}
 		if row.Verdict != o.verdict.Health.String() || row.Cause != o.verdict.Cause || !strings.HasPrefix(row.Why, o.verdict.Why) {
 			a.disagree(":faults", o.objectID, row, o.verdict)
 		}
@@ -180,6 +187,16 @@ func (a *agreement) checkFaults(rows []printedRow) {
 			a.Errorf(":faults lacks %s: %s", id, fault.Why)
 		}
 	}
+}
+
+// readsLogOf reports whether an object starts slowly. Only :faults reads its log, which may show that it never will.
+func (a *agreement) readsLogOf(o *judgedObject) bool {
+	return slices.ContainsFunc(a.slowStarts, func(f *diagnosis.Fault) bool { return idOf(f) == o.objectID })
+}
+
+func servesTLS(o *judgedObject) bool {
+	ingress, ok := o.row.(*kinds.IngressRow)
+	return ok && ingress.Secrets != ""
 }
 
 func idOf(f *diagnosis.Fault) objectID { return objectID{f.Of.Kind, f.Namespace, f.Name} }

@@ -121,6 +121,9 @@ func openInput(t *testing.T, dir string, inputs []txtar.File) *views.Env {
 		origin := withLogs{objects, map[string]string{}}
 		manifests = append(manifests, origin.expandWorkloads(t, input.Data)...)
 		env.Hub = watchers.NewHubOf(env.Group, origin, watchers.Options{})
+		if origin.Offers().Has(watchers.Kubelets) { // without an API server, only a saved state has their answers
+			env.Hub = watchers.NewHubOf(env.Group, origin, watchers.Options{Saved: noon})
+		}
 	}
 	objects.PutYAML(t, manifests...)
 

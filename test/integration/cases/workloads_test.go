@@ -34,6 +34,7 @@ type workload struct {
 	Container        corev1.Container
 	Pod              corev1.PodSpec
 	Log, PreviousLog string
+	Stats            string // what the kubelets answer for stats/summary
 }
 
 // withLogs is an origin with saved logs, by NAMESPACE/POD/PREVIOUS.
@@ -42,7 +43,20 @@ type withLogs struct {
 	logs map[string]string
 }
 
-func (o withLogs) Offers() watchers.Capabilities { return o.Origin.Offers() | watchers.Logs }
+// statsKey is that of the kubelets' answer among the logs.
+const statsKey = "stats/summary"
+
+func (o withLogs) Offers() watchers.Capabilities {
+	if o.logs[statsKey] != "" {
+		return o.Origin.Offers() | watchers.Logs | watchers.Kubelets
+	}
+
+	return o.Origin.Offers() | watchers.Logs
+}
+
+func (o withLogs) OpenKubeletAnswer(_, _ string) (io.ReadCloser, error) {
+	return io.NopCloser(strings.NewReader(o.logs[statsKey])), nil
+}
 
 func (o withLogs) OpenLog(namespace, pod, container string, previous bool) (io.ReadCloser, error) {
 	if log := o.logs[fmt.Sprint(namespace, "/", pod, "/", previous)]; log != "" && container == "app" {
@@ -75,6 +89,7 @@ func (o withLogs) expandWorkloads(t *testing.T, text []byte) (manifests []string
 		}
 		o.logs[w.Namespace+"/"+w.podName()+"/false"] = w.Log
 		o.logs[w.Namespace+"/"+w.podName()+"/true"] = w.PreviousLog
+		o.logs[statsKey] += w.Stats
 	}
 
 	return manifests

@@ -8,7 +8,6 @@ import (
 
 	"fathom/actions"
 	"fathom/analysis/diagnosis"
-	"fathom/analysis/forecast"
 	"fathom/analysis/outage"
 	"fathom/internal/coverage"
 	"fathom/keymap"
@@ -28,6 +27,8 @@ type faultList struct {
 	node  *outage.Report  // the last one that was drawn
 	muted int             // as it was drawn
 	doubt coverage.Caveat // what is unread; print asks for it after Close
+
+	unmeasured diagnosis.Unmeasured
 
 	vitals kube.Vitals // only in a layout
 	alerts firingAlerts
@@ -74,7 +75,6 @@ func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	if r.Linked { // nobody has asked to read Secrets, or to call every kubelet
 		request = &diagnosis.Request{}
 	}
-	request.Reviewer = forecast.ReviewRollouts
 
 	scope := diagnosis.Scope{Namespace: r.Namespace, Only: r.Object.GVR.GroupResource()}
 
@@ -112,11 +112,15 @@ func (p *faultList) describeEmpty(state feed.State) string {
 		return "All incidents are muted."
 	}
 
+	allClear := "No faults found."
+	if names := p.unmeasured.Names(); names != "" {
+		allClear += " Not checked: " + names + "."
+	}
 	if p.Opened.Linked {
-		return kube.NothingFound(`No faults found. Press \ for applications and pods.`)(state)
+		allClear += ` Press \ for applications and pods.`
 	}
 
-	return kube.NothingFound("No faults found.")(state)
+	return kube.NothingFound(allClear)(state)
 }
 
 func (p *faultList) above(a draw.Area) int {

@@ -103,8 +103,19 @@ func (p *faultList) toggleMute() tea.Cmd {
 
 // describeUnread leaves out the logs that are about to be read.
 func (p *faultList) describeUnread(view *diagnosis.Incidents) (caveat coverage.Caveat) {
+	p.unmeasured = view.Unmeasured()
+
 	if caveat.Text = view.VolumeDoubt(); caveat.Text != "" {
 		caveat.Mark = "volume usage unknown"
+	} else if !p.Opened.Linked { // the kubelets have answered, so the rest is not mounted
+		p.unmeasured.Volumes = 0
+	} else if p.unmeasured.Volumes > 0 {
+		caveat = coverage.Caveat{Mark: "volume usage unknown", Text: "Volume usage was not measured: open :faults."}
+	}
+
+	if count := p.unmeasured.Certificates; count > 0 {
+		caveat.Mark = kube.JoinWith(caveat.Mark, ", ", "TLS not checked")
+		caveat.Text = kube.JoinWith(caveat.Text, " ", "TLS certificates in "+figure.Plural(count, "Secret")+" were not checked"+p.whyNoCertificates()+".")
 	}
 
 	if state := p.State(); view.UnreadLogs() > 0 && state.Phase == feed.Live && (state.Doing == "" || state.Refining) {
@@ -128,6 +139,17 @@ func (p *faultList) describeUnread(view *diagnosis.Incidents) (caveat coverage.C
 	}
 
 	return caveat
+}
+
+func (p *faultList) whyNoCertificates() string {
+	switch {
+	case p.Env.Cluster.ReadOnly():
+		return ": read-only mode reads no Secrets"
+	case p.Opened.Linked:
+		return ": open :faults"
+	default:
+		return ""
+	}
 }
 
 // Open implements Pane.

@@ -12,6 +12,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
+	"fathom/analysis/diagnosis"
 	"fathom/analysis/mesh"
 	"fathom/analysis/network"
 	"fathom/internal/finding"
@@ -24,6 +25,7 @@ import (
 	"fathom/views/list"
 	"fathom/watchers"
 	"fathom/watchers/feed"
+	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
 )
 
@@ -71,10 +73,21 @@ func newMesh(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	}
 	p.meter.Prometheus, _ = env.PrometheusClient(address) // cannotMeasure has the reasons
 	q := network.Mesh(func(namespace string) bool { return watchers.Selects(r.Namespace, namespace) }, p.meter.Of)
+
+	workloads := []kinds.Resource{
+		kinds.ResourceOf(kinds.Deployments()), kinds.ResourceOf(kinds.StatefulSets()), kinds.ResourceOf(kinds.DaemonSets()), kinds.ResourceOf(kinds.Jobs()),
+	}
+	verdicts := env.Diagnosis().Subscribe(diagnosis.Demand{Namespace: r.Namespace, Resources: workloads, Optional: true})
+	q.Verdicts = verdicts
+
 	answer := q.Answer
 	q.Answer = func(ctx context.Context, l scan.Lists) scan.Answer {
 		problem := p.problem.Load() // before the numbers, so that it never runs ahead of them
 		a := answer(ctx, l)
+		for _, row := range a.Rows {
+			row.(M).OfWorkload = verdicts.VerdictOnWorkload(row.(M).Object)
+		}
+
 		switch {
 		case !slices.ContainsFunc(a.Rows, func(r feed.Row) bool { return len(r.(M).Proxies) > 0 }):
 		case p.cannotMeasure() != "":
@@ -123,14 +136,14 @@ func newMesh(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		kube.NamespaceColumn(), list.Word("NAME", "name", M.GetName).Styled(theme.Strong).WithWidth(18).WithMax(40).WithPriority(0),
 		list.Word("KIND", "kind", func(m M) string { return m.Object.Kind }).WithWidth(11).WithPriority(6),
 		list.Word("MESH", "mesh", func(m M) string { return m.Mesh }).WithWidth(7).WithPriority(3),
-		list.Styled("STATE", "state", func(m M) (string, theme.Style) { return m.Cause, views.VerdictStyle(m.Verdict) }).WithWidth(15).WithPriority(0).Rules().Twice(),
+		list.Styled("STATE", "state", func(m M) (string, theme.Style) { return m.Cause, views.VerdictStyle(m.Verdict) }).WithWidth(15).WithPriority(0).Rules(),
 		list.Word("PODS", "pods", func(m M) string { return fmt.Sprintf("%d/%d", m.In, m.All) }).Right().WithWidth(5).WithPriority(4),
 		number("SUCCESS", "success", 1, func(t *mesh.Traffic) float64 { return 100 * t.Good / (t.Good + t.Bad) }, "%.1f%%"),
 		number("RPS", "rps", 1, func(t *mesh.Traffic) float64 { return t.Good + t.Bad }, "%.1f"),
 		number("P50", "p50Ms", 5, latency(0.5), "%.0fms"), number("P95", "p95Ms", 2, latency(0.95), "%.0fms"), number("P99", "p99Ms", 5, latency(0.99), "%.0fms"),
 		list.Word("WHY", "why", func(m M) string { return m.Why }).WithPriority(7).Flex().WithMin(30).Long(),
-		list.VerdictColumn(func(m M) finding.Verdict { return m.Verdict }),
-		list.CauseColumn(func(m M) finding.Verdict { return m.Verdict }),
+		list.VerdictColumn(func(m M) finding.Verdict { return m.OfWorkload }),
+		list.CauseColumn(func(m M) finding.Verdict { return m.OfWorkload }),
 	}})
 }
 

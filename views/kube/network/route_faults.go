@@ -10,6 +10,7 @@ import (
 	"fathom/analysis/network"
 	"fathom/cluster"
 	"fathom/internal/finding"
+	"fathom/views/kube"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
@@ -42,7 +43,7 @@ func withFaults(question scan.Question, service *diagnosis.Service, namespace st
 }
 
 // showVerdicts gives each route the diagnosis' verdict on its problems. A fault of an object that is in none of its routes, such
-// as a missing TLS Secret, is that of all. STATE stays the word for the route's backends.
+// as a missing TLS Secret, is that of all, and so is an unread certificate. STATE stays the word for the route's backends.
 func showVerdicts(rows []feed.Row, problems map[network.Problem]finding.Verdict, faults map[kinds.ObjectName]finding.Verdict) {
 	located := sets.New[kinds.ObjectName]()
 
@@ -61,8 +62,14 @@ func showVerdicts(rows []feed.Row, problems map[network.Problem]finding.Verdict,
 
 	for _, row := range rows {
 		route := row.(*network.Route)
-		if fault, hasFault := faults[route.Object]; hasFault && !located.Has(route.Object) {
-			show(route, fault)
+
+		switch verdict, isListed := faults[route.Object]; {
+		case !isListed, located.Has(route.Object):
+		case verdict.Health.IsFault():
+			show(route, verdict)
+		case route.Health == finding.Fine:
+			verdict.Why = kube.JoinWith(route.Why, " ", verdict.Unread)
+			show(route, verdict)
 		}
 	}
 }

@@ -84,7 +84,7 @@ func (f *frame) faultsPanel() *panel {
 	return p
 }
 
-// noteMore says what only :faults has. Nobody has asked the overview to read logs.
+// noteMore says what only :faults has. Nobody has asked the overview to read logs or Secrets, or to call kubelets.
 func (f *frame) noteMore() string {
 	var notes []string
 	if f.starting > 0 {
@@ -92,6 +92,9 @@ func (f *frame) noteMore() string {
 	}
 	if f.unreadLogs > 0 {
 		notes = append(notes, figure.Plural(f.unreadLogs, "log")+" not read")
+	}
+	if names := f.leftOut.Names(); names != "" && f.faults.Len() > 0 { // otherwise, the all-clear says so
+		notes = append(notes, names+" not checked")
 	}
 
 	if len(notes) == 0 {
@@ -184,6 +187,9 @@ func (f *frame) noFaults() entry {
 			e.text += " and all other kinds"
 		}
 		e.text += "."
+	}
+	if names := f.leftOut.Names(); names != "" && st.Phase == feed.Live {
+		e.text = kube.JoinWith("Not checked: "+names+" (see :faults).", " ", e.text) // first, because the end may be cut off
 	}
 	e.cells = [][]draw.Span{{span(said, e.level|theme.Bold)}}
 	return e

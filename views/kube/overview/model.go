@@ -5,6 +5,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/analysis/diagnosis"
 	"fathom/analysis/outage"
 	"fathom/backup"
 	"fathom/internal/coverage"
@@ -31,7 +32,8 @@ type data struct {
 	version    string // of the API server, if it was saved with the objects
 	pic        *watchers.DerivedSnapshot[picture]
 	faults     *feed.Snapshot
-	unreadLogs int                                    // of failing pods
+	unreadLogs int // of failing pods
+	leftOut    diagnosis.Unmeasured
 	starting   int                                    // workloads that are no fault yet
 	workloads  [len(workloadResources)]*feed.Snapshot // nil unless they are listed
 	usage      *metrics.Usages                        // of the nodes if the whole cluster is shown, otherwise of the pods

@@ -166,6 +166,9 @@ func (p *overview) Sync() bool {
 		if unread, starting := p.search.UnreadLogs(), len(p.search.Starting()); unread != d.unreadLogs || starting != d.starting {
 			d.unreadLogs, d.starting, changed = unread, starting, true
 		}
+		if unmeasured := p.search.Unmeasured(); unmeasured != d.leftOut {
+			d.leftOut, changed = unmeasured, true
+		}
 		if d.listsWorkloads() {
 			s.openWorkloads(p.env.Diagnosis(), d.namespace)
 		}

@@ -149,7 +149,7 @@ func readAbout(ctx context.Context, env *views.Env, o pane.Object) (about, error
 	}
 	if of := (kinds.Resource{GVR: o.GVR, Kind: o.Kind, Namespaced: o.Namespace != ""}); object != nil && diagnosis.Judged(of) {
 		known := slices.Concat(feed.AsRows(a.events), feed.AsRows(a.pods))
-		a.verdict, a.fault = env.Diagnosis().Inspect(ctx, diagnosis.Object{Of: of, Row: a.row, Whole: object, Known: known}, env.AsOf())
+		a.verdict, a.fault = env.Diagnosis().Inspect(ctx, diagnosis.Object{Of: of, Row: a.row, Whole: object, Known: known, IsShown: true}, env.AsOf())
 		if a.fault != nil {
 			a.culprit = a.fault.PodRow
 		}

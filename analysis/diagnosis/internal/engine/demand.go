@@ -33,7 +33,8 @@ type Demand struct {
 	Faults bool
 	// Optional means that the view has its rows without these reads, so that a failed one only warns.
 	Optional bool
-	// Local does without the pods of other namespaces, which tell how much room the nodes have left.
+	// Local is for a caller that judges a change, and compares the revisions itself. It also does without the pods of other
+	// namespaces, which tell how much room the nodes have left.
 	Local bool
 
 	// Requested returns what the user has asked for at the moment. It may be nil.
@@ -44,7 +45,6 @@ type Demand struct {
 type Request struct {
 	Secrets  bool                   // those with the certificates of Ingresses and Gateways
 	Kubelets *storagerules.Kubelets // may be nil
-	Reviewer rules.Reviewer         // may be nil
 	// Comparison changes what the rules store, so no view may share the service. It may be nil.
 	Comparison *rules.Comparison
 }
@@ -89,6 +89,10 @@ func newPlan(d Demand) *plan {
 
 func (p *plan) hasScans() bool { return len(p.Scans) > 0 || p.Kinds != nil }
 
+func (p *plan) comparesRollouts() bool {
+	return !p.Local && (p.Workloads || slices.ContainsFunc(p.Resources, mayRegress))
+}
+
 func (p *plan) scansKind(r cluster.Resource) bool {
 	name := r.FullName()
 	isSelected := slices.Contains(p.Scans, name) || p.Kinds != nil && p.Kinds(r)
@@ -100,6 +104,8 @@ func (p *plan) scansKind(r cluster.Resource) bool {
 		return p.Faults
 	case operatorsScan:
 		return p.Faults && isSelected
+	case reviewScan:
+		return p.comparesRollouts()
 	case volumeScan:
 		return p.Requested != nil && p.scansKind(cluster.Resource{Name: rules.Claims.Resource})
 	case rules.FullName(helm.Secrets), rules.FullName(helm.ConfigMaps):

@@ -23,7 +23,8 @@ const (
 // Engine is that of one hub, whatever its origin and its clock. It is safe for concurrent use.
 type Engine struct {
 	hub     *watchers.Hub
-	further atomic.Pointer[further]
+	reviews *reviews // may be nil
+	doomed  atomic.Pointer[doomedStarts]
 
 	mu     sync.Mutex
 	scopes map[string]*scope // by their selection of namespaces
@@ -41,8 +42,7 @@ func (e *Engine) acquire(namespace string) *scope {
 
 	s := e.scopes[namespace]
 	if s == nil {
-		s = newScope(e.hub, namespace)
-		s.further = &e.further
+		s = newScope(e, namespace)
 		e.scopes[namespace] = s
 	} else if s.users == 0 {
 		s.stopExpiry()

@@ -39,7 +39,7 @@ func TestFullInAPreview(t *testing.T) {
 			v, _ := New(h).Inspect(t.Context(), Object{Of: kinds.Resource{GVR: rules.Claims.WithVersion("v1"), Kind: "PersistentVolumeClaim", Namespaced: true}, Row: nil, Whole: o}, time.Now())
 			return fmt.Sprint(v.Health, " ", v.Why+v.Unread)
 		}
-		const unmeasured = "fine Volume usage is unknown: it was not measured."
+		const unmeasured = "unknown Volume usage is unknown: it was not measured."
 		made := time.Now()
 		h.Mounts().Note([]mounts.Volume{{UsedBytes: 1000, PVCRef: types.NamespacedName{Namespace: "x", Name: "data"}}})
 		for _, c := range []struct {

@@ -24,6 +24,9 @@ type Object struct {
 	Row   feed.Row                   // nil if its kind has no typed rows
 	Whole *unstructured.Unstructured // without it, only the rules for rows are applied
 	Known []feed.Row                 // the events about it, and its pods, as far as the caller has them
+
+	// IsShown means that the user sees the verdict, which is then worth comparing the rollouts of its namespace.
+	IsShown bool
 }
 
 // Inspect returns the stored verdict, without a request, if a running subscription covers this version of the object. Otherwise
@@ -45,7 +48,7 @@ func (e *Engine) Inspect(ctx context.Context, o Object, now time.Time) (finding.
 // runRules has the rules list what the watches and scans of a subscription would deliver.
 func (e *Engine) runRules(ctx context.Context, o Object, now time.Time) inspection {
 	judge := newJudge(e.hub, o.Row.GetNamespace())
-	judge.further = e.further.Load()
+	judge.doomed = e.doomed.Load()
 
 	one := rules.NewOne(e.hub, judge.Index, o.Row)
 	one.Add(o.Known...)
@@ -66,6 +69,11 @@ func (e *Engine) runRules(ctx context.Context, o Object, now time.Time) inspecti
 	for _, of := range podrules.ReadExplanations(ctx, one, currentFault) {
 		found, err := scanKind(ctx, one.Facts, of)
 		scanned[rules.FullName(of)] = scan.Result[rules.Scanned]{Found: found, Err: err}
+	}
+
+	if o.IsShown && e.reviews != nil && mayRegress(o.Of) {
+		found, err := e.reviews.scan(ctx, one.Facts)
+		scanned[reviewScan] = scan.Result[rules.Scanned]{Found: found, Err: err}
 	}
 
 	return judge.Verdicts(now, scanned).inspect(o.Of, o.Row)

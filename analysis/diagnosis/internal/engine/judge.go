@@ -27,7 +27,7 @@ type judge struct {
 	hub       *watchers.Hub // may be nil
 	namespace string        // a selection
 	isCluster bool          // nodes and namespaces are subjects
-	further   *further      // may be nil
+	doomed    *doomedStarts
 
 	found     map[kinds.ObjectName][]*rules.Fault
 	restated  map[kinds.ObjectName]*restatement

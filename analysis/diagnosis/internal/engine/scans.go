@@ -25,6 +25,7 @@ const (
 	requestsScan  = "node requests"
 	operatorsScan = "operators"
 	volumeScan    = "volume usage"
+	reviewScan    = "previous revisions"
 )
 
 // commonKinds explain most faults, and are read first.
@@ -34,7 +35,7 @@ func (s *scope) setUpScanner() {
 	c := &s.scanner
 	c.Hub, c.Namespace, c.Follows = s.hub, s.namespace, true
 
-	c.First, c.Last = append(slices.Clone(commonKinds), rules.FullName(rules.NetworkPolicies), operatorsScan), []string{volumeScan}
+	c.First, c.Last = append(slices.Clone(commonKinds), rules.FullName(rules.NetworkPolicies), operatorsScan, reviewScan), []string{volumeScan}
 	c.Never = sets.List(sets.New(rules.NeverScanned...).Delete(rules.WithTemplates...))
 	c.Only = func(r cluster.Resource) bool { return s.isDemanded(func(p *plan) bool { return p.scansKind(r) }) }
 
@@ -57,6 +58,11 @@ func (s *scope) setUpScanner() {
 	if s.namespace != "" {
 		c.Also[requestsScan] = func(ctx context.Context) (rules.Scanned, error) {
 			return rules.NewFacts(s.hub, s.namespace).ScanRequests(ctx)
+		}
+	}
+	if reviews := s.engine.reviews; reviews != nil {
+		c.Also[reviewScan] = func(ctx context.Context) (rules.Scanned, error) {
+			return reviews.scan(ctx, rules.NewFacts(s.hub, s.namespace))
 		}
 	}
 	if rules.StatusesRemoved(s.hub) {

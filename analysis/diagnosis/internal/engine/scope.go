@@ -25,7 +25,7 @@ type scope struct {
 	namespace string
 	group     *run.Group
 	scanner   scan.Scanner[rules.Scanned]
-	further   *atomic.Pointer[further] // the engine's
+	engine    *Engine
 
 	// Scans read these without the lock.
 	subscriptions atomic.Pointer[[]*Subscription]
@@ -51,8 +51,9 @@ type scope struct {
 	stopExpiry context.CancelFunc
 }
 
-func newScope(h *watchers.Hub, namespace string) *scope {
-	s := &scope{hub: h, namespace: namespace, group: h.Group(), judge: newJudge(h, namespace), certificates: map[string]*rules.Certificates{}}
+func newScope(e *Engine, namespace string) *scope {
+	h := e.hub
+	s := &scope{engine: e, hub: h, namespace: namespace, group: h.Group(), judge: newJudge(h, namespace), certificates: map[string]*rules.Certificates{}}
 	s.subscriptions.Store(&[]*Subscription{})
 	s.usage = h.Mounts().Version()
 	s.setUpScanner()
@@ -172,7 +173,7 @@ func (s *scope) take(in watchers.Inputs) {
 
 	subscribed := s.subscribed()
 	progress := make([]scan.Progress, len(subscribed))
-	isAwaited := s.judge.further != s.further.Load()
+	isAwaited := s.judge.doomed != s.engine.doomed.Load()
 
 	for i, sub := range subscribed { // before the results, so that it never runs ahead of them
 		progress[i] = s.progressOf(sub, in)
@@ -216,9 +217,9 @@ func (s *scope) refresh(now time.Time) news {
 	s.judge.useRequests(s.results[requestsScan].Found.Requests)
 	judged, all := s.judge.refresh(now)
 
-	more := s.further.Load()
-	hasMore := more != s.judge.further
-	s.judge.further = more
+	doomed := s.engine.doomed.Load()
+	hasMore := doomed != s.judge.doomed
+	s.judge.doomed = doomed
 
 	return news{now: now, judged: judged, all: all || hasResults || hasMore, hasCommonKinds: hasCommonKinds}
 }
@@ -238,10 +239,17 @@ func (s *scope) progressOf(sub *Subscription, in watchers.Inputs) scan.Progress 
 	progress.Done = progress.Done && !progress.Loading
 	if sub.plan.Optional {
 		progress.Refining = watchers.Checking
+	} else if !progress.Done && s.onlyAwaitsReviews(sub.plan) {
+		progress.Refining = "comparing revisions"
 	}
 	progress.Gaps = sub.plan.gapsOf(in, progress.Gaps)
 
 	return progress
+}
+
+func (s *scope) onlyAwaitsReviews(p *plan) bool {
+	isOther := func(r cluster.Resource) bool { return r.FullName() != reviewScan && p.scansKind(r) }
+	return p.comparesRollouts() && s.scanner.ProgressOf(isOther).Done
 }
 
 // clockOf stops the time where the objects have stopped, since a starting pod may have become ready. Stale events and

@@ -92,6 +92,9 @@ func (s *scope) bestInformed(of kinds.Resource) (best *Verdicts) {
 		if slices.ContainsFunc(needed.Watches, lacksWatch) || slices.ContainsFunc(needed.Scans, lacksScan) {
 			continue
 		}
+		if mayRegress(of) && !sub.plan.comparesRollouts() {
+			continue
+		}
 
 		if best == nil || len(current.verdicts.scanned) > len(best.scanned) {
 			best = current.verdicts

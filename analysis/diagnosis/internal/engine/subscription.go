@@ -5,8 +5,10 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/utils/ptr"
@@ -35,12 +37,13 @@ type Subscription struct {
 
 // outcome is what a subscription reads. The scope's lock guards what the verdicts refer to.
 type outcome struct {
-	scope    *scope
-	turn     watchers.Turn
-	progress scan.Progress
-	verdicts *Verdicts
-	faults   func() []*rules.Fault
-	further  *further
+	scope      *scope
+	turn       watchers.Turn
+	progress   scan.Progress
+	verdicts   *Verdicts
+	faults     func() []*rules.Fault
+	doomed     *doomedStarts
+	unmeasured Unmeasured
 
 	hasCommonKinds bool
 }
@@ -82,7 +85,7 @@ func (s *Subscription) take(from *scope, progress scan.Progress, n news) {
 		maps.DeleteFunc(results, func(_ string, r scan.Result[rules.Scanned]) bool { return !s.plan.scansKind(r.Resource) })
 
 		judge, now := from.judge, n.now
-		next.verdicts, next.further = judge.Verdicts(now, results), judge.further
+		next.verdicts, next.doomed, next.unmeasured = judge.Verdicts(now, results), judge.doomed, unmeasuredIn(results)
 		// Listing the faults marks those that are folded, so it has verdicts of its own.
 		next.faults = sync.OnceValue(func() []*rules.Fault { return judge.Verdicts(now, results).All() })
 
@@ -115,6 +118,39 @@ func (s *Subscription) HasCommonKinds() bool {
 	return current != nil && current.hasCommonKinds && !current.progress.Loading
 }
 
+// Unmeasured counts what may have a fault that only a [Request] finds.
+type Unmeasured struct {
+	Certificates int // Secrets of Ingresses and Gateways
+	Volumes      int // bound PVCs
+}
+
+// Names returns what an all-clear leaves out, as in "TLS certificates, volume usage", or "".
+func (u Unmeasured) Names() string {
+	var names []string
+	if u.Certificates > 0 {
+		names = append(names, "TLS certificates")
+	}
+	if u.Volumes > 0 {
+		names = append(names, "volume usage")
+	}
+
+	return strings.Join(names, ", ")
+}
+
+func unmeasuredIn(results map[string]scan.Result[rules.Scanned]) (all Unmeasured) {
+	for _, r := range results {
+		all.Certificates += r.Found.UnreadCertificates
+		all.Volumes += r.Found.UnmeasuredVolumes
+	}
+
+	return all
+}
+
+// Unmeasured does not block.
+func (s *Subscription) Unmeasured() Unmeasured {
+	return ptr.Deref(s.current.Load(), outcome{}).unmeasured
+}
+
 // Soon implements [scan.Sweep].
 func (s *Subscription) Soon(resource schema.GroupResource) {
 	if current := s.current.Load(); current != nil {
@@ -124,6 +160,9 @@ func (s *Subscription) Soon(resource schema.GroupResource) {
 
 // Afresh implements [scan.Sweep].
 func (s *Subscription) Afresh() {
+	if reviews := s.engine.reviews; reviews != nil {
+		reviews.outdated.Store(new(time.Now()))
+	}
 	if current := s.current.Load(); current != nil {
 		current.scope.scanner.Afresh()
 	}
@@ -147,6 +186,17 @@ func (s *Subscription) Verdict(of kinds.Resource, row feed.Row) finding.Verdict 
 	return verdict
 }
 
+// VerdictOnWorkload is Verdict for a caller that has only the name. It is unknown unless the demand includes that workload.
+func (s *Subscription) VerdictOnWorkload(name kinds.ObjectName) (verdict finding.Verdict) {
+	s.read(func(o *outcome) {
+		if row := o.verdicts.judge.Owners[name]; row != nil {
+			verdict = o.verdicts.Of(kinds.ResourceOf(rules.WorkloadGVR(name.Kind)), row)
+		}
+	})
+
+	return verdict
+}
+
 // Faults returns one fault for each cause. It is the same slice until something changes, and must not be modified.
 func (s *Subscription) Faults() (all []*rules.Fault) {
 	s.read(func(o *outcome) { all = o.faults() })
@@ -154,6 +204,7 @@ func (s *Subscription) Faults() (all []*rules.Fault) {
 }
 
 // FaultsIn returns the fault of each object of a resource that is judged by a pass, also if another one stands for it.
+// It includes the objects whose verdict is unknown for want of a measurement.
 func (s *Subscription) FaultsIn(resource schema.GroupResource) map[kinds.ObjectName]finding.Verdict {
 	all := map[kinds.ObjectName]finding.Verdict{}
 	s.read(func(o *outcome) {
@@ -163,7 +214,7 @@ func (s *Subscription) FaultsIn(resource schema.GroupResource) map[kinds.ObjectN
 			if x.Of.GVR.GroupResource() != resource {
 				continue
 			}
-			if verdict := o.verdicts.ofScanned(x.Of, &x.Meta); verdict.Health.IsFault() {
+			if verdict := o.verdicts.ofScanned(x.Of, &x.Meta); verdict.Health.IsFault() || verdict.IsUnmeasured() {
 				all[x.Of.NameOf(x)] = verdict
 			}
 		}

@@ -155,6 +155,10 @@ func (v *Verdicts) foldInstances() {
 
 // Of returns the verdict on an object. Its row must be a typed one, if its kind has them.
 func (v *Verdicts) Of(of kinds.Resource, row feed.Row) finding.Verdict {
+	return v.unlessUncompared(v.byEvidence(of, row), of, row.GetNamespace())
+}
+
+func (v *Verdicts) byEvidence(of kinds.Resource, row feed.Row) finding.Verdict {
 	if w, ok := row.(*kinds.WorkloadRow); ok && !w.AtStrength() && v.judge.Unread[kinds.Pods()].Loading {
 		return rules.Checking
 	}

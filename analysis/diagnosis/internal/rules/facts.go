@@ -48,7 +48,7 @@ func NewFacts(h *watchers.Hub, namespace string) *Facts {
 type Scanned struct {
 	At          time.Time // of the clock
 	Suspects    []*Suspect
-	Victims     []*Suspect                          // only name the objects whose verdict in others is another object's fault
+	Victims     []*Suspect                          // only name the objects whose verdict in others is another object's fault, or lacks its certificate
 	Verdicts    map[string]Versioned                // by ID
 	Problems    map[network.Problem]finding.Verdict // what each means for the routes that have it
 	Hosts       map[kinds.ObjectName][]string       // of the routes, by their objects and by their Services
@@ -57,7 +57,11 @@ type Scanned struct {
 	LacksStatus bool                                // none of its objects has a status, so nothing can be said about them
 	Bound       map[string]bool                     // the namespaces of the objects, if they are claims with a volume
 
-	Mounts int // the version of the volume usage by which claims were judged
+	Mounts             int // the version of the volume usage by which claims were judged
+	UnmeasuredVolumes  int
+	UnreadCertificates int // except those that a gap names
+
+	Regressions Regressions
 
 	Checks   []Check // only for a [Comparison]
 	Reports  map[kinds.ObjectName]*TemplateReport

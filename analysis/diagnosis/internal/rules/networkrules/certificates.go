@@ -46,6 +46,17 @@ func secretsOf(ingresses []*kinds.IngressRow) map[types.NamespacedName]*tlsSecre
 	return used
 }
 
+// usedBy returns those of the used Secrets that an Ingress names.
+func usedBy(in *kinds.IngressRow, used map[types.NamespacedName]*tlsSecret) (ids []types.NamespacedName) {
+	for _, name := range in.Secrets.Split() {
+		if id := (types.NamespacedName{Namespace: in.Namespace, Name: name}); used[id] != nil {
+			ids = append(ids, id)
+		}
+	}
+
+	return ids
+}
+
 // absentSecrets returns the used Secrets that are known not to exist, and removes them from used. The others get their version.
 func absentSecrets(ctx context.Context, s *rules.Facts, used map[types.NamespacedName]*tlsSecret) (map[types.NamespacedName]bool, error) {
 	if len(used) == 0 {
@@ -128,6 +139,10 @@ func expiredCertificates(ctx context.Context, s *rules.Facts, used map[types.Nam
 			}
 		}
 
+		if isUnread := secret.Name == "" && !secret.Absent && !rules.IsGap(secret.Gap); isUnread {
+			continue
+		}
+
 		known[id] = secret
 		coverage.Record(ctx, secret.Gap)
 
@@ -147,6 +162,42 @@ func expiredCertificates(ctx context.Context, s *rules.Facts, used map[types.Nam
 
 	c.Known = known
 	return found
+}
+
+// judgeByCertificates gives an Ingress or Gateway the fault of a certificate that it serves, and withdraws its pass if one was
+// not read. The row in the list of faults stays the Secret's. It goes by what [expiredCertificates] has read.
+func judgeByCertificates(s *rules.Facts, k *rules.Scanned, of kinds.Resource, user kinds.Meta, secrets []types.NamespacedName) {
+	own := k.Verdicts[user.ID()]
+	verdict := own.Verdict
+
+	for _, id := range secrets {
+		secret, isRead := s.Certificates.Known[id]
+
+		switch rejection := certs.Rejection(secret.Leaf, "", s.Now); {
+		case verdict.Health.IsFault():
+		case rejection != "":
+			reason := rules.Reason{Cause: "certificate", Why: "The certificate in Secret " + id.Name + " " + rejection + "."}
+			verdict = reason.Verdict(rules.PartialIf(len(secrets) > 1))
+		case !isRead, rules.IsGap(secret.Gap):
+			verdict = verdict.Unmeasured("TLS not checked", "The certificate in Secret "+id.Name+" was not read.")
+		}
+	}
+
+	if !verdict.Equal(own.Verdict) {
+		k.Verdicts[user.ID()] = rules.Versioned{Verdict: verdict, Version: user.ResourceVersion}
+		k.Victims = append(k.Victims, &rules.Suspect{Meta: user, Of: of})
+	}
+}
+
+// countUnread returns how many of the used Secrets were not even tried.
+func countUnread(c *rules.Certificates, used map[types.NamespacedName]*tlsSecret) (count int) {
+	for id := range used {
+		if _, isRead := c.Known[id]; !isRead {
+			count++
+		}
+	}
+
+	return count
 }
 
 // wrongHosts finds the Ingresses with a TLS host that no certificate is for. Any Ingress of a host may bring it.

@@ -35,8 +35,14 @@ type networkRules struct {
 	routes   []routeObject
 	routers  []*refs.Object
 	secrets  map[types.NamespacedName]*tlsSecret
+	gateways []gatewayWithTLS
 	roots    []types.NamespacedName // the ConfigMaps with the trust roots of meshes
 	suspects []*rules.Suspect
+}
+
+type gatewayWithTLS struct {
+	kinds.Meta
+	secrets []types.NamespacedName
 }
 
 func (n *networkRules) take(o *unstructured.Unstructured) {
@@ -73,6 +79,12 @@ func (n *networkRules) addTo(ctx context.Context, k *rules.Scanned) {
 		n.suspects = expiredCertificates(ctx, n.facts, n.secrets)
 	}
 
+	k.UnreadCertificates = countUnread(n.facts.Certificates, n.secrets)
+	for _, gateway := range n.gateways {
+		existing := slices.DeleteFunc(gateway.secrets, func(id types.NamespacedName) bool { return n.secrets[id] == nil })
+		judgeByCertificates(n.facts, k, n.of, gateway.Meta, existing)
+	}
+
 	n.checkMeshRoots(ctx)
 
 	for _, x := range n.suspects {
@@ -88,15 +100,21 @@ func (n *networkRules) takeListenerSecrets(gateway *unstructured.Unstructured) {
 		n.secrets = map[types.NamespacedName]*tlsSecret{}
 	}
 
+	var own []types.NamespacedName
 	for _, listener := range watchers.ObjectsAt(gateway.Object, "spec", "listeners") {
 		for _, ref := range watchers.ObjectsAt(listener, "tls", "certificateRefs") {
 			id := types.NamespacedName{Namespace: cmp.Or(watchers.TextAt(ref, "namespace"), gateway.GetNamespace()), Name: watchers.TextAt(ref, "name")}
 
 			if cmp.Or(watchers.TextAt(ref, "kind"), "Secret") == "Secret" && watchers.Selects(n.facts.Namespace, id.Namespace) {
 				n.secrets[id] = &tlsSecret{user: "Gateway " + gateway.GetName()}
+				if !slices.Contains(own, id) {
+					own = append(own, id)
+				}
 			}
 		}
 	}
+
+	n.gateways = append(n.gateways, gatewayWithTLS{kinds.MetaFrom(gateway), own})
 }
 
 // checkCABundles reports the webhook with an expired CA that does most harm. An APIService has that in its status.

@@ -76,6 +76,7 @@ func startServices(s *rules.Facts, _ kinds.Resource) rules.Pass {
 		written.dateMismatches(found.Suspects)
 		k.Suspects, k.Victims, k.Verdicts, k.Gap = found.Suspects, found.Victims, found.Verdicts, found.Gap
 		k.Problems, k.Checks, k.Hosts = found.Problems, found.Checks, found.Hosts
+		k.UnreadCertificates = found.UnreadCertificates
 	}}
 }
 
@@ -164,6 +165,10 @@ func judgeServices(ctx context.Context, s *rules.Facts, services []*kinds.Servic
 		}
 	}
 	k.Suspects = append(k.Suspects, expiredCertificates(ctx, s, secrets)...)
+	k.UnreadCertificates = countUnread(s.Certificates, secrets)
+	for _, in := range ingresses {
+		judgeByCertificates(s, &k, rules.IngressResource, in.Meta, usedBy(in, secrets))
+	}
 	for _, x := range wrongHosts(s.Certificates, ingresses, now) {
 		if !young[x.ID()] {
 			k.Suspects = add(k.Suspects, x)

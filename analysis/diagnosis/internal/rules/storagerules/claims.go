@@ -27,7 +27,7 @@ var ClaimRule = rules.Rule{
 	Inputs: rules.Inputs{Watches: []schema.GroupVersionResource{kinds.Events()}},
 	Start: func(s *rules.Facts, of kinds.Resource) rules.Pass {
 		p := &claimPass{facts: s, of: of, bound: map[types.NamespacedName]boundClaim{}, unbound: map[string]*corev1.PersistentVolumeClaim{}}
-		p.mounts, p.remarks = s.Hub.Mounts().Version(), map[string]finding.Finding{}
+		p.mounts, p.remarks = s.Hub.Mounts().Version(), map[string]usageRemark{}
 
 		return rules.Pass{Take: p.take, Finish: p.finish}
 	},
@@ -42,7 +42,13 @@ type claimPass struct {
 	bound       map[types.NamespacedName]boundClaim
 	withVolumes map[string]bool // namespaces
 	full        []*rules.Suspect
-	remarks     map[string]finding.Finding // on the usage of bound PVCs, by ID
+	remarks     map[string]usageRemark // of bound PVCs, by ID
+}
+
+// usageRemark is what stands beside the verdict on a PVC that has no fault.
+type usageRemark struct {
+	fact, unread string
+	mayFillUp    bool
 }
 
 func (p *claimPass) take(o *unstructured.Unstructured) {
@@ -69,21 +75,26 @@ func (p *claimPass) take(o *unstructured.Unstructured) {
 	}
 
 	capacity, _ := resource.ParseQuantity(watchers.TextAt(o.Object, "status", "capacity", "storage")) // 0 if it is missing
-	p.remarks[meta.ID()] = p.describeUsage(&meta, capacity.Value())
+	modes, _, _ := unstructured.NestedStringSlice(o.Object, "status", "accessModes")
+	isReadOnly := slices.Equal(modes, []string{string(corev1.ReadOnlyMany)})
+	isBlockDevice := watchers.TextAt(o.Object, "spec", "volumeMode") == string(corev1.PersistentVolumeBlock)
+
+	remark := p.describeUsage(&meta, capacity.Value())
+	remark.mayFillUp = !isReadOnly && !isBlockDevice && !meantFull(meta.Labels)
+	p.remarks[meta.ID()] = remark
 }
 
-// describeUsage returns what stands beside the verdict on a PVC that has no fault.
-func (p *claimPass) describeUsage(claim *kinds.Meta, capacity int64) finding.Finding {
+func (p *claimPass) describeUsage(claim *kinds.Meta, capacity int64) usageRemark {
 	store, now := p.facts.Hub.Mounts(), p.facts.Now
 
 	switch usage, isMeasured := store.Of(claim, capacity); {
 	case isMeasured:
 		p.facts.RerunAt(now.Add(time.Minute)) // the fact says how old it is
-		return finding.Finding{Fact: usedPart(usage, capacity, now)}
+		return usageRemark{fact: usedPart(usage, capacity, now)}
 	case store.IsForbidden():
-		return finding.Finding{Fact: "not measured (forbidden)", Unread: kubelet.Denied}
+		return usageRemark{fact: "not measured (forbidden)", unread: kubelet.Denied}
 	default:
-		return finding.Finding{Fact: "usage unknown", Unread: "Volume usage is unknown: it was not measured."}
+		return usageRemark{fact: "usage unknown", unread: "Volume usage is unknown: it was not measured."}
 	}
 }
 
@@ -97,10 +108,18 @@ func (p *claimPass) finish(ctx context.Context, k *rules.Scanned) {
 	explainPending(ctx, p.facts, pending)
 
 	for id, remark := range p.remarks {
-		if own, isJudged := k.Verdicts[id]; isJudged && own.Health == finding.Fine && own.Cause == "" {
-			own.Fact, own.Unread = remark.Fact, remark.Unread
-			k.Verdicts[id] = own
+		own := k.Verdicts[id]
+
+		switch {
+		case own.Health != finding.Fine:
+			continue
+		case remark.unread == "":
+			own.Fact = remark.fact
+		case remark.mayFillUp:
+			own.Verdict = own.Unmeasured(remark.fact, remark.unread)
+			k.UnmeasuredVolumes++
 		}
+		k.Verdicts[id] = own
 	}
 
 	// The last suspect of a PVC gives its verdict.
