@@ -29,7 +29,7 @@ func TestReleasedValues(t *testing.T) {
 		"faults":       "kind namespace name cause severity verdict",
 		"gc":           "kind namespace name finding",
 		"jobs":         "namespace name status verdict",
-		"mesh":         "kind namespace name cause verdict",
+		"mesh":         "kind namespace name state verdict",
 		"nodes":        "name status verdict",
 		"operators":    "name cause verdict",
 		"pods":         "namespace name status verdict",
