@@ -53,6 +53,8 @@ var units = func() map[string]unit {
 // abbreviations are units only behind a number, and in this case: the field "latency_min" is not in minutes.
 var abbreviations = map[string]string{"min": "minutes", "d": "days", "k": "kb", "K": "kb", "M": "mb", "G": "gb", "T": "tb"}
 
+var usualUnits = [...]string{duration: "ms", size: "bytes"}
+
 // Quantity is a number, a duration or a size.
 type Quantity struct {
 	number    float64 // as written
@@ -105,13 +107,16 @@ func (q Quantity) HasUnit() bool { return q.dimension != dimensionless }
 // Compare orders the field's value against a quantity. ok is false if the value is no number, or has another dimension.
 //
 // A bare value takes its unit from the end of the key (took_ms, elapsedSeconds). Failing that, a size is in bytes. Loggers do not
-// agree on a unit of time, so such a duration is compared as written.
+// agree on a unit of time, so such a duration is compared as written. A bare quantity is in milliseconds or bytes if the value has a unit.
 func (f Field) Compare(to Quantity) (order int, ok bool) {
 	value, ok := ParseQuantity(f.Value)
 	if !ok {
 		return 0, false
 	}
 
+	if value.HasUnit() && !to.HasUnit() {
+		to = to.in(usualUnits[value.dimension])
+	}
 	if to.HasUnit() && !value.HasUnit() {
 		value = value.in(lastWordOfKey(f.Key))
 	}

@@ -12,7 +12,7 @@ func TestQuantities(t *testing.T) {
 	for _, test := range []string{
 		"took|2.5s|>|500ms", "took|800µs|<|500ms", "took|1m30s|=|90s", "took|2 min|>|100s", "age|2d|>|47h", "took|0|<|1ms",
 		"took_ms|900|<|1s", "elapsedSeconds|2|>|500ms", "DURATION_MS|1000|=|1s", "items|900|>|1s", "latency_min|2|<|3s",
-		"took|700ms|>|500", "took|700|>|500ms",
+		"took|700ms|>|500", "took|700|>|500ms", "took|2.5s|>|500", "took|800µs|<|500", "size|1.5 MiB|>|500",
 		"size|1.5 MiB|>|1500kB", "size|2048|=|2Ki", "heapMiB|1024|=|1GiB", "size|3M|>|2MB",
 		"ratio|1e-7|<|0.001", "used|85%|>|80%", "delta|-5|<|0",
 		"took|3s|?|1MB", "took|slow|?|1s", "day|2026-01-01|?|5", "took||?|1",
