@@ -106,7 +106,13 @@ func TestEveryViewFailsIfANamedNamespaceIsForbidden(t *testing.T) {
 
 			for _, selection := range []string{"data,shop", "shop"} {
 				env.Hub = watchers.NewHubOf(env.Group, tenantOrigin{world.objects.Clone(), "data"}, watchers.Options{})
-				p := viewCase{Command: command + " -n " + selection}.open(ctx, t, env)
+
+				catalog := views.NewCatalog(env, app.Views(), "")
+				must(t, catalog.WaitForResources(ctx))
+				ref, err := catalog.Resolve(command, selection)
+				must(t, err)
+
+				p := viewCase{Ref: &ref}.open(ctx, t, env)
 				if err := views.Print(ctx, p, views.TableFormat, io.Discard); err == nil && p.Ref().Namespace == selection {
 					t.Errorf("%s -n %s succeeds with %+v", command, selection, p.State())
 				}

@@ -76,8 +76,11 @@ func (p *logsPane) printFollowing(ctx context.Context, o PrintOptions, out *reco
 		}
 
 		last := ended && len(lines) == 0 || ctx.Err() != nil
-		if err := records.flush(last); err != nil || last {
+		if err := records.flush(last); err != nil {
 			return err
+		}
+		if last {
+			return failureAtEnd(p.state)
 		}
 
 		gaps := p.followGaps()
@@ -92,6 +95,18 @@ func (p *logsPane) printFollowing(ctx context.Context, o PrintOptions, out *reco
 			run.Sleep(ctx, followTick, nil)
 		}
 	}
+}
+
+// failureAtEnd fails a log that has not caught up. One that has recovered has resumed where it was.
+func failureAtEnd(state feed.State) error {
+	const reconnect = 5 * time.Second
+
+	isFailing := state.Phase == feed.Stale && time.Since(state.Since) > reconnect
+	if isFailing || state.Phase == feed.Denied {
+		return errors.New("output is incomplete: " + state.Why)
+	}
+
+	return nil
 }
 
 // followGaps says what is not being read.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"fathom/views"
+	"fathom/watchers/feed"
 )
 
 func printed(t *testing.T, filter string, logs map[string]string, options PrintOptions) (out, said string) {
@@ -102,6 +103,21 @@ func TestKubeletErrorIsNoRecord(t *testing.T) {
 			if out != "listening\n" || !strings.Contains(said, failure) {
 				t.Errorf("with follow=%v, it prints %q and says %q", follow, out, said)
 			}
+		}
+	}
+}
+
+func TestFollowFailsIfALogIsFailingAtItsEnd(t *testing.T) {
+	now := time.Now()
+
+	for state, fails := range map[feed.State]bool{
+		{Phase: feed.Live, Since: now.Add(-time.Hour)}:  false,
+		{Phase: feed.Stale, Since: now.Add(time.Hour)}:  false, // it is reconnecting
+		{Phase: feed.Stale, Since: now.Add(-time.Hour)}: true,
+		{Phase: feed.Denied, Since: now}:                true,
+	} {
+		if err := failureAtEnd(state); (err != nil) != fails {
+			t.Errorf("%+v: got %v", state, err)
 		}
 	}
 }
