@@ -187,6 +187,9 @@ func (c *config) parse(data []byte, cmd *cobra.Command) error {
 	}
 	for _, e := range c.Filters {
 		_, err := filter.ParseRows(strings.TrimPrefix(e.Value.Value, "/"))
+		if _, slip := errors.AsType[filter.Slip](err); slip { // a stored configuration must open; the filter is refused when it is used
+			err = nil
+		}
 		if err != nil || strings.ContainsFunc(e.Name, unicode.IsSpace) {
 			return c.errorf(e.Line, "invalid filter %s: %v", e.Name, cmp.Or(err, errors.New("the name contains a space")))
 		}

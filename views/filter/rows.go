@@ -1,7 +1,6 @@
 package filter
 
 import (
-	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -39,6 +38,11 @@ var (
 	AlmostTerm = regexp.MustCompile(`(?:^|[\s,])` + termKey + `(?::|` + termOp + `)`)
 )
 
+// Slip is the error of a filter that could be read, but would not give the rows that it seems to ask for.
+type Slip string
+
+func (s Slip) Error() string { return string(s) }
+
 // filterWords returns the words of a filter of rows, with each condition as one word.
 func filterWords(expr string) ([]string, error) {
 	for _, s := range spellings {
@@ -46,9 +50,9 @@ func filterWords(expr string) ([]string, error) {
 	}
 	switch {
 	case eitherTerm.MatchString(expr):
-		return nil, errors.New(`"or" is not supported; to match several values of a column, use status=crash|error`)
+		return nil, Slip(`"or" is not supported; to match several values of a column, use status=crash|error`)
 	case reversedTerm.MatchString(expr):
-		return nil, errors.New("put the column name first, as in restarts>5")
+		return nil, Slip("put the column name first, as in restarts>5")
 	}
 	return filterWord.FindAllString(expr, -1), nil
 }
