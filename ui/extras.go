@@ -22,7 +22,8 @@ func (m *Model) extras() []pane.Extra {
 	for i := range all {
 		e := &all[i]
 		b, taken := m.o.Keys.Lookup(scopes, e.Key)
-		if taken && m.o.Keys.Keeps(b, e.Key) || slices.ContainsFunc(all[:i], func(o pane.Extra) bool { return o.Key == e.Key }) {
+		isKept := taken && m.o.Keys.Keeps(b, e.Key)
+		if isKept || slices.ContainsFunc(all[:i], func(o pane.Extra) bool { return o.Key == e.Key }) {
 			e.Key = ""
 		}
 	}

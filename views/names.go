@@ -18,12 +18,15 @@ func (c *Catalog) own(word string) string {
 		return name
 	}
 	v, rs := c.find(word), c.resources.Load()
-	switch {
-	case v == nil, c.env.Hub == nil, c.env.OnlyEtcd():
+	if v == nil || c.env.Hub == nil || c.env.OnlyEtcd() {
 		return word
+	}
+
+	discoveryFails := c.failure.Load() != nil || c.env.Hub.APIHealth().Down
+	switch {
 	case slices.Contains(v.Taken, word):
 		return ""
-	case word == v.Name, v.keepsAliases(), rs == nil && (c.failure.Load() != nil || c.env.Hub.APIHealth().Down):
+	case word == v.Name, v.keepsAliases(), rs == nil && discoveryFails:
 		return word
 	case rs == nil:
 		return ""
@@ -38,8 +41,9 @@ func (c *Catalog) own(word string) string {
 // precede those of CRDs, and leaving a context must not wait for its API server.
 func (v *View) keepsAliases() bool {
 	_, isBuiltIn := codec.GroupOf(v.Name)
+	isResourceList := isBuiltIn && !v.Etcd
 
-	return isBuiltIn && !v.Etcd || v.Name == "contexts"
+	return isResourceList || v.Name == "contexts"
 }
 
 // Own returns a line as a command of fathom's own, or "" if it begins with an alias or the name of a resource.

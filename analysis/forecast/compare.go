@@ -143,8 +143,9 @@ func (c *comparer) isNew(check diagnosis.Check) bool {
 		// The real scheduler words a reason otherwise than the simulated one, so the same wait may get another cause.
 		stillWaits := rollout.WasUnschedulable && !rollout.Lacks && !rollout.IsRefused
 		isOlder := existed || stillWaits
+		isWorse := !isOlder || losesPods
 
-		return rollout.IsStuck && !isToldBetter && (!isOlder || losesPods)
+		return rollout.IsStuck && !isToldBetter && isWorse
 	case check.Cause == diagnosis.PodsRefused && rollout.Creates: // its pods have met admission itself
 		return false
 	case existed: // a latent fault is not the change's, but setting it off is

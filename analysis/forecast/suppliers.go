@@ -86,8 +86,12 @@ func (s *suppliers) of(ctx context.Context, name kinds.ObjectName) string {
 	// A new Secret may be an empty one that a program fills.
 	isAwaited := !existed && (!exists || name.Kind == "Secret")
 
-	writes := func(o *unstructured.Unstructured) bool {
-		return makesSecret(o, name) && (exists || !refs.OnlyMerges(o))
+	maySupply := func(o *unstructured.Unstructured) bool {
+		hasTarget := exists || !refs.OnlyMerges(o)
+		if hasTarget && makesSecret(o, name) {
+			return true
+		}
+		return isAwaited && mayCreate(o, name)
 	}
 
 	for _, o := range s.unread {
@@ -96,13 +100,13 @@ func (s *suppliers) of(ctx context.Context, name kinds.ObjectName) string {
 		}
 	}
 	for _, o := range slices.Concat(s.changed, s.unread) {
-		if isBeside(o, name) && (writes(o) || isAwaited && mayCreate(o, name)) {
+		if isBeside(o, name) && maySupply(o) {
 			return describeSupplier(o)
 		}
 	}
 	for _, hook := range s.hooks {
 		o := hook.Object
-		if isItself := o.GetKind() == name.Kind && o.GetName() == name.Name; isItself || writes(o) || isAwaited && mayCreate(o, name) {
+		if isItself := o.GetKind() == name.Kind && o.GetName() == name.Name; isItself || maySupply(o) {
 			return "the hook " + called(o)
 		}
 	}

@@ -269,7 +269,9 @@ func Matrix(namespace string) scan.Question {
 					most = append(most, Access{State: Blocks, Ports: "none"})
 				}
 				if most[i].Ports != "all" || most[i].State != Passes {
-					if is := c.access(w, servers[i]); is.State < most[i].State || is.State == Passes && is.Ports == "all" {
+					is := c.access(w, servers[i])
+					passesAll := is.State == Passes && is.Ports == "all"
+					if passesAll || is.State < most[i].State {
 						most[i] = is
 					}
 				}

@@ -67,7 +67,8 @@ func tableColumns(defs []feed.TableColumn) []list.Column {
 	var cols []list.Column
 	taken := []string{"namespace", "name", "createdAt", "uid"} // fields that every row has
 	for i, d := range defs {
-		if d.Name == "Name" && (d.Format == "name" || i == 0) || watchers.IsCreation(d) {
+		isName := d.Name == "Name" && (d.Format == "name" || i == 0)
+		if isName || watchers.IsCreation(d) {
 			continue
 		}
 		get := func(r feed.Row) any {

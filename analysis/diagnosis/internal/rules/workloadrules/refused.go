@@ -29,7 +29,8 @@ func refusedPods(j *rules.Index, id kinds.ObjectName, w *kinds.WorkloadRow) *rul
 		return &rules.Reason{Cause: "pods refused", Why: "New pods cannot be created: " + rules.WithPeriod(said), Since: since}
 	}
 	f := refusal(w.Namespace, said)
-	if f.Since = since; !isTold && w.Kind == "Deployment" {
+	f.Since = since
+	if !isTold && w.Kind == "Deployment" {
 		f.Since = refusedSince(j, w)
 	}
 	return f
