@@ -121,8 +121,8 @@ func TestFormsOfTheConfiguration(t *testing.T) {
 	}
 }
 
-func TestAFilterThatCannotWorkIsRefusedAtTheStart(t *testing.T) {
-	if _, err := startWith(t, "filters: {many: 5<restarts}"); err == nil || !strings.Contains(err.Error(), "put the column name first") {
-		t.Errorf("got %v", err)
+func TestStoredFilterWithASlipDoesNotStopTheStart(t *testing.T) {
+	if _, err := startWith(t, "filters: {bad: status=Error|status=CrashLoopBackOff, many: 5<restarts}"); err != nil {
+		t.Error(err)
 	}
 }

@@ -65,12 +65,3 @@ func TestConfiguredColumnsKeepTheirReleasedOrder(t *testing.T) {
 		}
 	}
 }
-
-func TestStoredFilterWithASlipDoesNotStopTheStart(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "config.yaml")
-	writeTestFile(t, file, "k9s: none\nfilters: {bad: status=crash or status=error}")
-
-	if _, errs, code, _ := runSelf(t, nil, "keys", "--config", file); code != 0 {
-		t.Errorf("exit code %d: %s", code, errs)
-	}
-}
