@@ -25,7 +25,8 @@ func TestAuditExitCodes(t *testing.T) {
 		"outage":                  {"pods", 503, "--fail-on=critical", 1, "pods (503"},
 		"outage beside a finding": {"configmaps", 503, "--fail-on=critical", 3, "configmaps (503"},
 		"outage and unknown":      {"pods", 503, "--fail-on-unknown", 3, "pods (503"},
-		"forbidden":               {"pods", 403, "--fail-on=critical", 0, "pods (forbidden)"},
+		"forbidden":               {"pods", 403, "--fail-on=critical", 1, "pods (forbidden)"},
+		"other kind forbidden":    {"configmaps", 403, "--fail-on=never", 0, "configmaps (forbidden)"},
 		"forbidden and unknown":   {"pods", 403, "--fail-on-unknown", 3, "pods (forbidden)"},
 		"not served":              {"pods", 404, "--fail-on=critical", 0, ""},
 	} {

@@ -34,7 +34,7 @@ func startExitCluster(t *testing.T, state string) (url string) {
 		live.Put(manifest)
 	}
 	live.Refuse = func(r *http.Request) int {
-		isClusterWide := !strings.Contains(r.URL.Path, "/namespaces/")
+		isClusterWide := !strings.Contains(r.URL.Path, "/namespaces")
 
 		switch {
 		case state == "failing":

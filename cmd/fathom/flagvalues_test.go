@@ -58,7 +58,7 @@ func TestPrintTakesEachFlagValueWhole(t *testing.T) {
 		{"events", "--output=jsonl", 2, "-o jsonl applies to logs", ""},
 		{"logs", "--tail=0", 2, "or 0 with --follow", ""},
 		{"logs", "--since=soon", 1, "is not a time", ""},
-		{"who-can get pods", "--subresource=log", 0, "log-reader", ""},
+		{"who-can get pods", "--subresource=log", 1, "log-reader", ""}, // the dump has only some bindings
 		{"who-can get pods", "--subresource=log -n other", 1, "takes only one", ""},
 		{"events /recent", "--subresource=log", 1, "applies to can-i and who-can", ""},
 		{"nodes", "--filter=node-role.kubernetes.io/control-plane=", 0, "boss", "hand"},

@@ -70,7 +70,7 @@ func TestHelpFitsOneScreen(t *testing.T) {
 }
 
 func TestEveryCommandHasValidExamples(t *testing.T) {
-	example := regexp.MustCompile(`(?m)^  fathom ([^#|>\n]*)`)
+	example := regexp.MustCompile(`(?m)^  fathom ([^#|>&\n]*)`)
 
 	for queue := []*cobra.Command{newRoot()}; len(queue) > 0; queue = queue[1:] {
 		cmd := queue[0]

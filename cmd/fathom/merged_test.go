@@ -83,7 +83,7 @@ func TestMergedPrintNamesWhyAClusterIsMissing(t *testing.T) {
 
 	for _, want := range []string{
 		"1 of 4 clusters answered",
-		"expired: forbidden: 401 Unauthorized",
+		"expired: login needed: 401 Unauthorized",
 		"no-discovery: forbidden: cannot discover API resources",
 		"no-list: forbidden: cannot list configmaps",
 	} {

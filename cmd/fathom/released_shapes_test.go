@@ -122,6 +122,8 @@ func startServerOf040(t *testing.T) *testapi.Server {
 		switch isList := strings.Contains(r.URL.Path, "/v") && strings.HasSuffix(resource, "s"); {
 		case r.URL.Path == "/metrics":
 			fmt.Fprint(w, strings.ReplaceAll(metrics, "COUNT", fmt.Sprint(count.Add(100))))
+		case r.URL.Path == "/api/v1/namespaces/shop":
+			fmt.Fprint(w, `{"kind":"Namespace","apiVersion":"v1","metadata":{"name":"shop"}}`)
 		case !isList || r.URL.Query().Has("watch"):
 			return false
 		case items[resource] != nil:

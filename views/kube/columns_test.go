@@ -43,12 +43,11 @@ func TestNarrowListsKeepTheirMainColumns(t *testing.T) {
 	}
 }
 
-func TestWidePodsEndWithImages(t *testing.T) {
+func TestOnlyWidePodsPrintImages(t *testing.T) {
 	pods := openColumnSample(t, "pods")
 
 	wide := pods.Printed(true)
-	last := len(wide.Titles) - 1
-	if !slices.Equal(wide.Titles[last-1:], []string{"AGE", "IMAGES"}) || wide.Rows[0][last] != "manager:1.36" {
+	if at := slices.Index(wide.Titles, "IMAGES"); at < 0 || wide.Rows[0][at] != "manager:1.36" {
 		t.Errorf("printed %q, %q", wide.Titles, wide.Rows)
 	}
 	if titles := pods.Printed(false).Titles; slices.Contains(titles, "IMAGES") {

@@ -3,7 +3,6 @@ package kube
 import (
 	"slices"
 	"testing"
-	"time"
 
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -11,7 +10,6 @@ import (
 	"fathom/internal/testutil/testenv"
 	"fathom/internal/testutil/testorigin"
 	"fathom/ui/pane"
-	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -37,11 +35,10 @@ func TestFieldsOfIngresses(t *testing.T) {
 	}
 }
 
-// The API server has this column for CRDs and roles. On screen, the age says the same.
-func TestCreatedAtIsOnlyAField(t *testing.T) {
+// The API server has this column for CRDs and roles. The age and createdAt say the same.
+func TestCreatedAtIsNoSecondColumn(t *testing.T) {
 	cols := tableColumns([]feed.TableColumn{{Name: "Name", Format: "name"}, {Name: "Created At", Type: "date"}})
-	row := &watchers.TableRow{Meta: kinds.Meta{Created: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}}
-	if len(cols) != 1 || cols[0].Key != "createdAt2" || !cols[0].Data || cols[0].Value(row) != "2026-01-02T03:04:05Z" {
+	if len(cols) != 0 {
 		t.Errorf("columns %+v", cols)
 	}
 }

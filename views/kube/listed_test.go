@@ -260,7 +260,7 @@ func TestCellsAreTheServers(t *testing.T) {
 		"no value":         {column("Id", "integer", ".status.id"), "", "null", "[NAME ID AGE] [a - 30d]", `"id": null,`},
 		"no time":          {column("Ran", "date", ".status.never"), "", `"<unknown>"`, "[NAME RAN AGE] [a <unknown> 30d]", `"createdAt"`},
 		"usual age":        {usual, "", `"1d"`, "[NAME AGE] [a 30d]", `"createdAt"`},
-		"age in capitals":  {column("AGE", "date", ".metadata.creationTimestamp"), "", `"1d"`, "[NAME AGE] [a 30d]", `"age": "`},
+		"age in capitals":  {column("AGE", "date", ".metadata.creationTimestamp"), "", `"1d"`, "[NAME AGE] [a 30d]", `"createdAt"`},
 		"age of a field":   {column("Age", "date", ".status.at"), "", `"1d"`, "[NAME AGE] [a 20d]", `"age": "` + started},
 		"misdescribed age": {usual, `{"name":"Age","jsonPath":".status.at"}`, `"1d"`, "[NAME AGE] [a 20d]", `"createdAt"`},
 		"age in years":     {column("Age", "integer", ".spec.age"), "", "42", "[NAME AGE] [a 42]", `"age": 42,`},
@@ -270,6 +270,11 @@ func TestCellsAreTheServers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			out := printedTable(t, c.columns, c.paths, c.cells, object)
+			for _, own := range []string{"VERDICT", "PROBLEM"} {
+				at := slices.Index(out.Titles, own)
+				out.Titles, out.Rows[0] = slices.Delete(out.Titles, at, at+1), slices.Delete(out.Rows[0], at, at+1)
+			}
+
 			if got := fmt.Sprint(out.Titles, out.Rows[0]); got != c.want {
 				t.Errorf("%s, want %s", got, c.want)
 			}

@@ -68,7 +68,7 @@ dump out.tar.gz:
   failing: 1 was not written.*500
 diff now now:
   good: 0 .
-  forbidden: 2 .
+  forbidden: 2 forbidden
   failing: 2 .
 journal verify settings.json:
   good: 1 is not a journal
