@@ -1,6 +1,8 @@
 # The bad cluster has these objects with $BAD replaced by true, and the good one by false.
 {apiVersion: v1, kind: Namespace, metadata: {name: shop}}
 ---
+{apiVersion: v1, kind: Namespace, metadata: {name: secret}}
+---
 {apiVersion: v1, kind: ConfigMap, metadata: {name: settings, namespace: shop}, data: {colour: blue}}
 ---
 {apiVersion: v1, kind: ServiceAccount, metadata: {name: default, namespace: shop}}
