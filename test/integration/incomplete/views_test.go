@@ -32,6 +32,7 @@ type viewCase struct {
 	Ignores map[string]string   // by resource: why its failure is not reported, although it is read
 
 	BeyondTenant []string // cluster-scoped extras of a namespace's view: that they are forbidden is not reported
+	ForRollouts  []string // only read to compare a recent rollout with its previous revision: both as Warns and as BeyondTenant
 }
 
 type row struct {
@@ -118,10 +119,11 @@ func (c viewCase) checkWithout(t *testing.T, resource string, complete output) [
 
 func (c viewCase) checkMessage(t *testing.T, resource string, fault testorigin.Fault, got, complete output) {
 	forbidden := fault == testorigin.Forbidden
-	ignored := c.Ignores[resource] != "" || forbidden && slices.Contains(c.BeyondTenant, resource)
+	ignored := c.Ignores[resource] != "" || forbidden && slices.Contains(slices.Concat(c.BeyondTenant, c.ForRollouts), resource)
+	onlyWarns := slices.Contains(slices.Concat(c.Warns, c.ForRollouts), resource)
 
 	isEssential := slices.Contains(c.Needs, resource) || slices.Contains(c.Asks, resource)
-	if want := !ignored && !slices.Contains(c.Warns, resource) && (!forbidden || isEssential); got.fails != want {
+	if want := !ignored && !onlyWarns && (!forbidden || isEssential); got.fails != want {
 		t.Errorf("%s: fails is %v, want %v: %s", fault, got.fails, want, got.stderr)
 	}
 
