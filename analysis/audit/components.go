@@ -23,7 +23,7 @@ var componentNames = strings.Fields(`
 	aws-node aws-auth aws-cloud-controller-manager ebs-csi efs-csi eks-pod-identity-agent eks-node-monitoring-agent
 	azure-cns azure-npm azure-ip-masq-agent csi-azuredisk csi-azurefile csi-blob ama-logs ama-metrics
 	anetd netd gke-metadata-server gke-metrics-agent pdcsi-node fluentbit-gke l7-default-backend
-	rke2 svclb helm-install storage-provisioner`)
+	cluster-config-v1 rke2 svclb helm-install storage-provisioner`)
 
 // publishers are where the images of Kubernetes, distributions and network plugins are, after any registry of a mirror. Their
 // general-purpose images, such as busybox, are left out.
@@ -55,7 +55,9 @@ func isSystemComponent(workload string, p *corev1.Pod) bool {
 		return !publishers.MatchString(c.Image) || generalPurpose.MatchString(c.Image)
 	}
 
-	return isStatic || hasComponentName(workload) || !slices.ContainsFunc(p.Spec.Containers, isForeign)
+	isKURLRegistry := p.Namespace == "kurl" && workload == "registry" // it runs Docker's image
+
+	return isStatic || isKURLRegistry || hasComponentName(workload) || !slices.ContainsFunc(p.Spec.Containers, isForeign)
 }
 
 // belongsToComponent is for objects without a pod, whose name is all that tells. The other system namespaces are each of one product.
@@ -67,10 +69,10 @@ func belongsToComponent(namespace, name string) bool {
 	return platform.IsSystemNamespace(namespace)
 }
 
-// isGeneratedToken reports whether Kubernetes before 1.24 has created a Secret for a ServiceAccount in a system namespace.
+// isGeneratedToken reports whether OpenShift, or Kubernetes before 1.24, has created a Secret for a ServiceAccount in a system namespace.
 func isGeneratedToken(secret metav1.Object, account string) bool {
-	const randomLetters = 5
-
-	suffix, found := strings.CutPrefix(secret.GetName(), account+"-token-")
-	return found && len(suffix) == randomLetters && platform.IsSystemNamespace(secret.GetNamespace())
+	suffix, isOfAccount := strings.CutPrefix(secret.GetName(), account)
+	return isOfAccount && generatedSuffix.MatchString(suffix) && platform.IsSystemNamespace(secret.GetNamespace())
 }
+
+var generatedSuffix = regexp.MustCompile(`^-(?:token|dockercfg)-[a-z0-9]{5}$`)
