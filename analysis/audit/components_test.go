@@ -81,3 +81,13 @@ func TestTemplatesWithoutPodsAreJudged(t *testing.T) {
 		t.Errorf("got %q, want %q", failed, want)
 	}
 }
+
+func TestOnlyGeneratedTokensInKubeSystemAreExempt(t *testing.T) {
+	const secret = `{apiVersion: v1, kind: Secret, metadata: {name: %s, namespace: kube-system, annotations: {kubernetes.io/service-account.name: admin}}}`
+
+	for name, want := range map[string]Status{"admin-token": Fail, "admin-token-x7k2p": Pass, "admin-dockercfg-x7k2p": Pass} {
+		if got := goodWorld(t).with(fmt.Sprintf(secret, name)).audit(t).check(t, "token-secrets").Status; got != want {
+			t.Errorf("%s: got %s, want %s", name, got, want)
+		}
+	}
+}

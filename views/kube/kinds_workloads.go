@@ -113,7 +113,7 @@ func workloadKind(gvr schema.GroupVersionResource, short ...string) Kind {
 			list.Ratio("READY", "ready", func(w W) (int32, int32) { return w.Ready, w.Desired }),
 			list.Number("UP-TO-DATE", "updated", func(w W) int64 { return int64(w.Updated) }).WithPriority(5),
 			list.Number("AVAILABLE", "available", func(w W) int64 { return int64(w.Available) }).WithPriority(5),
-			statusColumn("STATE", "state", func(w W) string { return VerdictWord(kinds.VerdictOf(w)) }).WithWidth(15).Twice(),
+			workloadStateColumn(),
 			list.Word("IMAGES", "images", func(w W) string { return string(w.Images) }).Ends().WithWidth(24).WithPriority(4).WithMax(60).
 				JSON(func(r feed.Row) any { return append([]string{}, r.(W).Images.Split()...) }),
 			problemColumn(),

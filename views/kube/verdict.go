@@ -10,6 +10,7 @@ import (
 	"fathom/theme"
 	"fathom/views"
 	"fathom/views/list"
+	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -51,6 +52,21 @@ func statusColumn[R feed.Row](title, key string, word func(R) string) list.Colum
 		return list.Of(word)(r), views.VerdictStyle(verdictOf(r, now))
 	}
 	return c.WithPriority(0).Rules()
+}
+
+func workloadStateColumn() list.Column {
+	word := func(r feed.Row) string { return VerdictWord(kinds.VerdictOf(r)) }
+
+	c := statusColumn("STATE", "state", word).WithWidth(15).Twice()
+	c.Drawn = func(r feed.Row) string {
+		// A column keeps the width of its longest cell, so a passing word would decide which others fit. The frame has it.
+		if text := word(r); text != watchers.Checking {
+			return text
+		}
+		return "-"
+	}
+
+	return c
 }
 
 // verdictColumn is for kinds that have no status in a word.

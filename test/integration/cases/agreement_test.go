@@ -108,7 +108,10 @@ func (a *agreement) check(ctx context.Context, t *testing.T, env *views.Env) {
 		switch {
 		case o.verdict.Cause == "certificate": // moving the cursor must not read a Secret
 		case o.verdict.Health == finding.Fine && servesTLS(o):
-			a.checkPreview(o, finding.Is(finding.Unknown, "TLS not checked"), "the preview")
+			// A view that is still closing may lend the preview the certificate that :faults has read.
+			if shown := a.previewOf(o); !shown.Equal(o.verdict) && shown.Cause != "TLS not checked" {
+				a.Errorf("the preview disagrees on %v: %+v", o.objectID, shown)
+			}
 		case o.of.GVR == kinds.Namespaces():
 			a.checkPreview(o, a.verdictByRow(o), "the preview")
 		default:
@@ -205,12 +208,16 @@ func (o *judgedObject) target() pane.Object {
 	return pane.Object{GVR: o.of.GVR, Kind: o.Kind, Namespace: o.Namespace, Name: o.Name}
 }
 
-func (a *agreement) checkPreview(o *judgedObject, want finding.Verdict, view string) {
+func (a *agreement) previewOf(o *judgedObject) finding.Verdict {
 	preview, err := a.catalog.Pane(pane.Ref{View: "preview", Namespace: o.Namespace, Object: o.target()})
 	must(a.T, err)
 	testviews.CarryOut(preview.(pane.Starter).Start())
 
-	shown := preview.(interface{ Verdict() finding.Verdict }).Verdict()
+	return preview.(interface{ Verdict() finding.Verdict }).Verdict()
+}
+
+func (a *agreement) checkPreview(o *judgedObject, want finding.Verdict, view string) {
+	shown := a.previewOf(o)
 	if row := (printedRow{Verdict: shown.Health.String(), Why: shown.Why}); !row.says(want) || shown.Cause != want.Cause {
 		a.disagree(view, o.objectID, row, want)
 	}
