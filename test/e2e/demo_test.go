@@ -18,7 +18,7 @@ func TestDemo(t *testing.T) {
 		{"cpus worker-a1", `batch/solver base +2 +exclusive`},
 		{"volumes -A", full},
 		{"virt -A", `billing +Running +worker-a1 +10.128.0.95 +Running +virt-launcher-billing-`},
-		{"vm -A", `billing +Running`},
+		{"vm -A", `billing +fine +Running`},
 		{"dags -A", `transform +failed +1 `},
 		{"operators", down},
 		{"faults -n flux-system", down},

@@ -33,7 +33,7 @@ func testDump(t *testing.T, c *testcluster.Cluster, conn *cluster.Cluster) {
 		wg.Go(func() {
 			t.Run(line, func(t *testing.T) {
 				rows := func(env *views.Env) string {
-					return unlike.ReplaceAllString(printed(t, catalog(t, env, file.Saved), line), "$1")
+					return unlike.ReplaceAllString(printed(t, catalog(t, env, file.Saved), line), "$1$2")
 				}
 				same(t, rows(servedEnv(t, conn)), rows(from(t, conn, file)), word)
 			})
