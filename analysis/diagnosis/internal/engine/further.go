@@ -35,12 +35,13 @@ func (v *Verdicts) takeFurther() {
 
 // unlessUncompared withdraws the pass of an object that a rollout in its namespace may have broken unseen.
 func (v *Verdicts) unlessUncompared(verdict finding.Verdict, of kinds.Resource, namespace string) finding.Verdict {
-	workload, isUncompared := v.scanned[reviewScan].Found.Regressions.Uncompared[namespace]
+	isUncompared := v.scanned[reviewScan].Found.Regressions.Uncompared[namespace]
 	if !isUncompared || verdict.Health != finding.Fine || !mayRegress(of) {
 		return verdict
 	}
 
-	return verdict.Unmeasured("not compared", "The last rollout of "+workload.Kind+" "+workload.Name+" has not been compared with its previous revision.")
+	// With the workload's name, a filter for that name would match every row of the namespace.
+	return verdict.Unmeasured("not compared", "A recent rollout in this namespace has not been compared with its previous revision.")
 }
 
 // furtherFault returns an object's whole fault if one of those adds to it, and otherwise nil.

@@ -167,7 +167,7 @@ func (r *reviews) forgetOld(selection string, current []rolledOut) {
 
 // collect returns a gap with a level if a review has failed, or still waits for its turn.
 func (r *reviews) collect(workloads []rolledOut, now time.Time) (found rules.Regressions, gap coverage.Gap) {
-	found.Uncompared = map[string]kinds.ObjectName{}
+	found.Uncompared = map[string]bool{}
 	waiting := 0
 
 	for _, w := range workloads {
@@ -178,7 +178,7 @@ func (r *reviews) collect(workloads []rolledOut, now time.Time) (found rules.Reg
 
 		isUncompared := known.isWaiting || known.gap.Level == coverage.Failed
 		if isUncompared && now.Sub(w.at) < newFor {
-			found.Uncompared[w.Namespace] = w.ObjectName()
+			found.Uncompared[w.Namespace] = true
 		}
 
 		found.Faults = append(found.Faults, known.faults...)

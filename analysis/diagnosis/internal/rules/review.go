@@ -25,8 +25,8 @@ type Regressions struct {
 	Faults []*Fault
 	// Hints are about old rollouts, and only add to a fault that their workload has anyway.
 	Hints []*Fault
-	// Uncompared has, by namespace, a recent rollout whose review has failed or still waits.
-	Uncompared map[string]kinds.ObjectName
+	// Uncompared has the namespaces with a recent rollout whose review has failed or still waits.
+	Uncompared map[string]bool
 }
 
 // Regression is a fault that a rollout has brought about.
