@@ -67,7 +67,7 @@ func TestRolloutIsFineOnlyOnceItWasCompared(t *testing.T) {
 
 				rows, _ := watchers.ListRows[*kinds.WorkloadRow](t.Context(), hub, watchers.Query{GVR: of.GVR})
 
-				<-time.After(10 * time.Second) // of the bubble's clock
+				<-time.After(10 * time.Second)                                                                     // of the bubble's clock
 				if got := list.Verdict(of, rows[0]); got.Health != c.first || strings.Contains(got.Why, of.Kind) { // a filter would find the other workload
 					t.Errorf("at first: %+v", got)
 				}
