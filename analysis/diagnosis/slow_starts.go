@@ -5,8 +5,10 @@ import (
 	"math"
 	"slices"
 
+	"fathom/analysis/diagnosis/internal/rules/workloadrules"
 	"fathom/internal/figure"
 	"fathom/internal/finding"
+	"fathom/watchers/kinds"
 )
 
 // mostSlowStarts leaves most of the budget for logs to the faults.
@@ -62,7 +64,13 @@ func asStarting(suspected *Entry) *Entry {
 	}
 	entry.Affected, entry.Order.Number = 0, beforeEnded
 
-	fault.Verdict = finding.Verdict{Health: finding.Progressing, Finding: finding.Finding{Cause: Starting, Why: fault.Why, Since: fault.Since}}
+	cause := Starting
+	if workload, ok := fault.Row.(*kinds.WorkloadRow); ok { // in the word of its own list
+		if own := workloadrules.WorkloadHealth(workload); own.Health == finding.Progressing {
+			cause = own.Cause
+		}
+	}
+	fault.Verdict = finding.Verdict{Health: finding.Progressing, Finding: finding.Finding{Cause: cause, Why: fault.Why, Since: fault.Since}}
 
 	return entry
 }

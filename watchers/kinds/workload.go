@@ -23,7 +23,7 @@ var (
 
 func workloadOf(resource, name string) Kind {
 	return Kind{Resource: Resource{GVR: appsv1.SchemeGroupVersion.WithResource(resource), Kind: name, Namespaced: true},
-		Cut: encoded.Cut{encoded.Metadata: encoded.Drop(2, 4, 12).Into(17, encoded.Drop(1, 2, 3, 6, 7))}} // as [encoded.CutMeta], but with the times and subresources of managedFields
+		Cut: encoded.Cut{encoded.Metadata: encoded.Drop(2, 4, 12).Into(17, encoded.Drop(1, 2, 3, 6, 7, 8))}} // as [encoded.CutMeta], but with the times of managedFields
 }
 
 // Deployments returns a resource of WorkloadRow.
@@ -80,37 +80,21 @@ func (w *WorkloadRow) AtStrength() bool {
 	return w.Ready >= w.Desired && w.Updated+w.Kept >= w.Desired && w.Old == 0 && w.Available >= w.Desired && w.Observed >= w.Generation
 }
 
-func (p *Projector) workload(kind string, m *metav1.ObjectMeta, observed int64, sel *metav1.LabelSelector, spec *corev1.PodSpec) *WorkloadRow {
+func (p *Projector) workload(kind string, m *metav1.ObjectMeta, sel *metav1.LabelSelector, spec *corev1.PodSpec) *WorkloadRow {
+	changed := m.CreationTimestamp.Time
+	for _, by := range m.ManagedFields {
+		if by.Time != nil && by.Time.After(changed) {
+			changed = by.Time.Time
+		}
+	}
 	return &WorkloadRow{
-		Meta: p.Meta(m), Kind: kind, Changed: lastWrite(m, observed), Generation: m.Generation, Owner: p.controller(m),
+		Meta: p.Meta(m), Kind: kind, Changed: changed, Generation: m.Generation, Owner: p.controller(m),
 		Images: p.images(spec.Containers), Selector: p.selector(sel),
 	}
 }
 
-// lastWrite returns when a workload was last written. The API server records no time for a write to the subresource scale, so
-// if only that can explain a generation which the controller has not observed, it counts from when it is seen.
-func lastWrite(m *metav1.ObjectMeta, observed int64) time.Time {
-	latest, isOfStatus, wasScaled := m.CreationTimestamp.Time, false, false
-
-	for _, by := range m.ManagedFields {
-		switch {
-		case by.Time == nil:
-			wasScaled = wasScaled || by.Subresource == "scale"
-		case by.Time.After(latest):
-			latest, isOfStatus = by.Time.Time, by.Subresource == "status"
-		case by.Time.Time.Equal(latest):
-			isOfStatus = isOfStatus || by.Subresource == "status"
-		}
-	}
-
-	if observed < m.Generation && wasScaled && isOfStatus {
-		return time.Now()
-	}
-	return latest
-}
-
 func (p *Projector) deployment(o *appsv1.Deployment) *WorkloadRow {
-	r := p.workload("Deployment", &o.ObjectMeta, o.Status.ObservedGeneration, o.Spec.Selector, &o.Spec.Template.Spec)
+	r := p.workload("Deployment", &o.ObjectMeta, o.Spec.Selector, &o.Spec.Template.Spec)
 	s := &o.Status
 	r.Desired, r.Ready = ptr.Deref(o.Spec.Replicas, 1), s.ReadyReplicas
 	r.Current = s.Replicas
@@ -141,7 +125,7 @@ func (p *Projector) deployment(o *appsv1.Deployment) *WorkloadRow {
 }
 
 func (p *Projector) replicaSet(o *appsv1.ReplicaSet) *WorkloadRow {
-	r := p.workload("ReplicaSet", &o.ObjectMeta, o.Status.ObservedGeneration, o.Spec.Selector, &o.Spec.Template.Spec)
+	r := p.workload("ReplicaSet", &o.ObjectMeta, o.Spec.Selector, &o.Spec.Template.Spec)
 	s := &o.Status
 	r.Desired, r.Ready = ptr.Deref(o.Spec.Replicas, 1), s.ReadyReplicas
 	r.Current = s.Replicas
@@ -155,7 +139,7 @@ func (p *Projector) replicaSet(o *appsv1.ReplicaSet) *WorkloadRow {
 }
 
 func (p *Projector) statefulSet(o *appsv1.StatefulSet) *WorkloadRow {
-	r := p.workload("StatefulSet", &o.ObjectMeta, o.Status.ObservedGeneration, o.Spec.Selector, &o.Spec.Template.Spec)
+	r := p.workload("StatefulSet", &o.ObjectMeta, o.Spec.Selector, &o.Spec.Template.Spec)
 	s := &o.Status
 	r.Desired, r.Ready = ptr.Deref(o.Spec.Replicas, 1), s.ReadyReplicas
 	r.Current = s.Replicas
@@ -177,7 +161,7 @@ func (p *Projector) statefulSet(o *appsv1.StatefulSet) *WorkloadRow {
 }
 
 func (p *Projector) daemonSet(o *appsv1.DaemonSet) *WorkloadRow {
-	r := p.workload("DaemonSet", &o.ObjectMeta, o.Status.ObservedGeneration, o.Spec.Selector, &o.Spec.Template.Spec)
+	r := p.workload("DaemonSet", &o.ObjectMeta, o.Spec.Selector, &o.Spec.Template.Spec)
 	s := &o.Status
 	r.Desired, r.Ready = s.DesiredNumberScheduled, s.NumberReady
 	r.Current = s.CurrentNumberScheduled

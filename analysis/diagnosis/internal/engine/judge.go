@@ -94,6 +94,7 @@ func (j *judge) change(before, after feed.Row) {
 
 	j.Remove(before)
 	j.Insert(after)
+	j.NoteChange(before, after, j.hub.Now)
 
 	// Which subject a pod or a ReplicaSet counts towards depends on the workloads that exist.
 	_, isWorkload := cmp.Or(before, after).(*kinds.WorkloadRow)

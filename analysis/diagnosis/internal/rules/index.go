@@ -3,6 +3,7 @@ package rules
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -30,6 +31,8 @@ type Index struct {
 
 	replicas map[replicaKey]replicas // computed on demand, and forgotten at each change
 
+	unobservedSince map[string]time.Time // by UID; see [Index.NoteChange]
+
 	Capacity        capacity
 	statusesRemoved bool // see [Index.LacksStatus]
 	IgnoresEvents   bool // nobody has asked for them
@@ -42,7 +45,7 @@ func NewIndex(h *watchers.Hub) *Index {
 		Owners: map[kinds.ObjectName]feed.Row{}, Runs: kinds.Groups[*kinds.JobRow]{},
 		Nodes: map[kinds.ObjectName]*kinds.NodeRow{}, Namespaces: map[kinds.ObjectName]*kinds.NamespaceRow{},
 		Unread: map[schema.GroupVersionResource]Unread{}, Capacity: newCapacity(), statusesRemoved: StatusesRemoved(h),
-		replicas: map[replicaKey]replicas{},
+		replicas: map[replicaKey]replicas{}, unobservedSince: map[string]time.Time{},
 	}
 }
 

@@ -113,7 +113,7 @@ func whyNoPodStarts(j *rules.Index, w *kinds.WorkloadRow, pods []*kinds.PodRow, 
 
 	troubled := j.PodsOf(w.ObjectName())
 	isReplacing := slices.ContainsFunc(troubled, func(p *kinds.PodRow) bool { return p.Class == kinds.PodTerminating })
-	hasStalled := now.Sub(w.Changed) >= rules.Patience
+	hasStalled := now.Sub(j.ChangedAt(w)) >= rules.Patience
 
 	awaited := groupByReason(j, troubled, now, func(p *kinds.PodRow) bool {
 		isOld := !slices.ContainsFunc(pods, func(current *kinds.PodRow) bool { return current.ID() == p.ID() })

@@ -30,7 +30,7 @@ var WorkloadRule = rules.Rule{
 	Inputs:  WorkloadInputs,
 	ReadFor: readForWorkload,
 	OnRow: rules.ForRows(func(j *rules.Index, w *kinds.WorkloadRow, clock *rules.Clock) *rules.Fault {
-		clock.RerunAt(w.Changed.Add(rules.Patience), w.Created.Add(rules.StartPatience))
+		clock.RerunAt(j.ChangedAt(w).Add(rules.Patience), w.Created.Add(rules.StartPatience))
 		notePodsOf(j, w.ObjectName(), patienceOf(w), clock)
 
 		return workloadFault(j, w.ObjectName(), w, clock.Now)
@@ -193,7 +193,7 @@ func countPods(w *kinds.WorkloadRow, faulty []*kinds.PodRow) int {
 
 // byController judges a workload that is not at strength, although its pods have no fault.
 func byController(j *rules.Index, w *kinds.WorkloadRow, pods []*kinds.PodRow, now time.Time) *rules.Reason {
-	since := rules.Earlier(w.Changed, w.Down)
+	since := rules.Earlier(j.ChangedAt(w), w.Down)
 	missing := fmt.Sprintf("%d of %s", w.Desired-w.Ready, figure.IsAre(int(w.Desired), "pod"))
 	unread, blind := j.Unread[kinds.Pods()]
 	blind = blind && !unread.Collected.Covered.Has(w.Namespace)
@@ -201,7 +201,7 @@ func byController(j *rules.Index, w *kinds.WorkloadRow, pods []*kinds.PodRow, no
 	switch {
 	case w.Problem != "":
 		return stalledRollout(j, w, pods, since, now)
-	case slices.ContainsFunc(pods, moving), now.Sub(w.Changed) < rules.Patience: // it is too early to call that a fault
+	case slices.ContainsFunc(pods, moving), now.Sub(j.ChangedAt(w)) < rules.Patience: // it is too early to call that a fault
 		return nil
 	case w.Observed < w.Generation:
 		return &rules.Reason{Cause: "no controller", Short: "not observed by its controller", Since: since, Why: "The controller has not observed the latest generation. Check kube-controller-manager."}
@@ -250,8 +250,11 @@ func WorkloadHealth(w *kinds.WorkloadRow) finding.Verdict {
 		return finding.Is(finding.Resting, "scaled to 0")
 	case w.AtStrength():
 		return finding.Is(finding.Fine, "")
-	case w.Ready < w.Desired && !w.Updating:
+	case w.Ready < w.Desired && !replacesPods(w):
 		return finding.Is(finding.Progressing, "starting")
 	}
 	return finding.Is(finding.Progressing, "updating")
 }
+
+// replacesPods reports whether pods of an earlier revision are left. A Deployment also calls its first rollout an update.
+func replacesPods(w *kinds.WorkloadRow) bool { return w.Updating && w.Updated < w.Current }
