@@ -28,12 +28,12 @@ import (
 type Printed struct {
 	Titles []string // of the columns of the table
 	Rows   [][]string
-	// VerdictTitle is that of the column which has the field verdict, if there is one.
-	VerdictTitle string
-	Keys         []string // lowerCamelCase names of the JSON fields, which must not change
-	Values       [][]any  // one per row and key
-	Text         string   // a document such as YAML, instead of all of the above
-	Lead         string   // the answer to a question, on a line above the table
+	// TitleKeys has the key of each title's column, which filters and sorting accept too. It may be nil.
+	TitleKeys []string
+	Keys      []string // lowerCamelCase names of the JSON fields, which must not change
+	Values    [][]any  // one per row and key
+	Text      string   // a document such as YAML, instead of all of the above
+	Lead      string   // the answer to a question, on a line above the table
 
 	Numeric bool // CSV has the fields of JSON, so that each column is in one unit
 
@@ -116,8 +116,8 @@ func incomplete(out Printed, f Format, w io.Writer, columns []string, why error)
 	return cmp.Or(out.Write(f, w), why)
 }
 
-// Select keeps the given columns, if any, in their order. A column given by its title has the value in the table, and one given by its JSON name
-// the value in JSON.
+// Select keeps the given columns, if any, in their order. The exact name of a JSON field selects the value in JSON. A title, or a
+// column's key in another case, selects the value in the table.
 func (p *Printed) Select(names []string) error {
 	if len(names) == 0 {
 		return nil
@@ -128,22 +128,32 @@ func (p *Printed) Select(names []string) error {
 	type column struct{ key, title int } // -1 if there is none
 	cols := make([]column, len(names))
 	keys, titles := make([]string, len(names)), make([]string, len(names))
+	titleKeys := make([]string, len(names))
 	for i, name := range names {
 		same := func(s string) bool { return strings.EqualFold(s, name) }
 		c := column{slices.IndexFunc(p.Keys, same), slices.IndexFunc(p.Titles, same)}
-		if slices.Contains(p.Keys, name) {
+		titles[i] = name
+		switch {
+		case slices.Contains(p.Keys, name):
 			c = column{slices.Index(p.Keys, name), -1}
+		case c.title >= 0:
+			titles[i] = p.Titles[c.title]
+		case slices.ContainsFunc(p.TitleKeys, same):
+			c.title = slices.IndexFunc(p.TitleKeys, same)
+			titles[i] = strings.ToUpper(name)
+		case c.key >= 0 && name != strings.ToUpper(name):
+			titles[i] = p.Keys[c.key]
 		}
 		switch {
 		case c.key < 0 && c.title < 0:
 			return fmt.Errorf("no column %s. Columns: %s. In JSON: %s", name, strings.Join(p.Titles, ", "), strings.Join(p.Keys, ", "))
 		case c.key < 0:
-			keys[i] = LowerCamel(p.Titles[c.title])
+			keys[i] = LowerCamel(titles[i])
 		default:
 			keys[i] = p.Keys[c.key]
 		}
-		if titles[i] = keys[i]; c.title >= 0 {
-			titles[i] = p.Titles[c.title]
+		if c.title >= 0 && p.TitleKeys != nil {
+			titleKeys[i] = p.TitleKeys[c.title]
 		}
 		cols[i] = c
 	}
@@ -167,6 +177,7 @@ func (p *Printed) Select(names []string) error {
 		p.Values[i], p.Rows[i] = values, cells
 	}
 	p.Keys, p.Titles = keys, titles
+	p.TitleKeys = titleKeys
 	return nil
 }
 

@@ -38,10 +38,11 @@ func (p *Printed) writeCSV(w io.Writer) error {
 			continue
 		}
 
+		isVerdict := verdict >= 0 && p.TitleKeys != nil && p.TitleKeys[column] == "verdict"
 		records[0] = append(records[0], safe.String(title).String())
 		for i, row := range p.Rows {
 			cell := plainValue(title, row[column])
-			if title == p.VerdictTitle && title != "" && verdict >= 0 { // without the remark that a table has after it
+			if isVerdict { // without the remark that a table has after it
 				cell = CellText(p.Values[i][verdict])
 			}
 			records[i+1] = append(records[i+1], safe.String(cell).String())

@@ -37,7 +37,7 @@ func damage(s string, h int) error {
 	}
 	for i, l := range lines[1 : len(lines)-1] {
 		r := []rune(l)
-		isOneLinePane := strings.HasPrefix(l, "▹ ")
+		isOneLinePane := strings.HasPrefix(l, "▹ ") && !strings.ContainsAny(l, "╭╮╰╯")
 		if len(r) == 0 || isOneLinePane {
 			continue
 		}

@@ -49,7 +49,7 @@ func TestEveryFormatHasTheSameVerdictAndCause(t *testing.T) {
 		{"pods", "cause=image", "puller,down,image pull"},
 		{"services", "verdict==unknown", "remote,unknown,"},
 	} {
-		for _, columns := range []string{"NAME,verdict,cause", "name,verdict,cause"} {
+		for _, columns := range []string{"NAME,VERDICT,CAUSE", "name,verdict,cause"} {
 			catalog := walkManifests(t, idle, purge, report, puller, remote).Catalog
 			shown, err := catalog.Pane(pane.Ref{View: c.view, Namespace: "shop", Filter: c.filter})
 			if err != nil {

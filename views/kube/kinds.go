@@ -152,6 +152,7 @@ func podKind() Kind {
 			return 0
 		},
 		Printed: list.Of(func(p P) string { return p.Status }),
+		Unready: list.Of(func(p P) bool { return p.Class != kinds.PodRunning && p.Class != kinds.PodCompleted }),
 	}.Rules()
 	return Kind{
 		Resource: kinds.ResourceOf(kinds.Pods()), Short: []string{"po", "pod"}, Keys: podKeys(),

@@ -59,6 +59,7 @@ func workloadStateColumn() list.Column {
 	word := func(r feed.Row) string { return VerdictWord(kinds.VerdictOf(r)) }
 
 	c := statusColumn("STATUS", "state", word).WithWidth(15).Twice()
+	c.Unready = list.Of(func(w *kinds.WorkloadRow) bool { return w.Ready < w.Desired })
 	c.Drawn = func(r feed.Row) string {
 		// A column keeps the width of its longest cell, so a passing word would decide which others fit. The frame has it.
 		if text := word(r); text != watchers.Checking {

@@ -47,29 +47,24 @@ func (v *Vitals) count(o *summary.Overview, onNodes map[string]kinds.Amount) *vi
 	counts := &vitals{nodes: len(o.Nodes), pods: o.Pods, isOfNodes: o.AllPods && len(o.Nodes) > 0}
 	usage := cmp.Or(v.measured.Load(), &metrics.Usages{})
 
-	addUsage := func(name string, allocatable kinds.Amount) {
-		if used, ok := usage.Of("", name); ok && usage.Current() {
-			counts.used = counts.used.Add(kinds.Amount{MilliCPU: int64(used.MilliCPU), Memory: used.Memory})
-			counts.usedOf, counts.isMeasured = counts.usedOf.Add(allocatable), true
-		}
-	}
-
 	for _, node := range o.Nodes {
-		if !node.Ready {
-			continue
-		}
-
-		counts.ready++
-		if counts.isOfNodes && !node.Virtual {
-			counts.requested, counts.allocatable = counts.requested.Add(onNodes[node.Name]), counts.allocatable.Add(node.Allocatable)
-			addUsage(node.Name, node.Allocatable)
+		if node.Ready {
+			counts.ready++
 		}
 	}
 
-	if !counts.isOfNodes {
-		counts.requested = o.Requested
-		addUsage("", kinds.Amount{})
+	if counts.isOfNodes {
+		ready, measured := SumNodes(o.Nodes, onNodes, usage)
+		counts.requested, counts.allocatable = ready.Requested, ready.Allocatable
+		counts.used, counts.usedOf = measured.Used, measured.Allocatable
+		counts.isMeasured = measured.Nodes > 0
+		return counts
 	}
+
+	used, ok := usage.Of("", "")
+	counts.requested = o.Requested
+	counts.used = kinds.Amount{MilliCPU: int64(used.MilliCPU), Memory: used.Memory}
+	counts.isMeasured = ok && usage.Current()
 
 	return counts
 }

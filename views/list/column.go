@@ -45,6 +45,8 @@ type Column struct {
 	Cell func(r feed.Row, now time.Time) (string, theme.Style)
 	// Drawn returns another text for the screen. Filters, sorting and print go by the cell's. It may be nil.
 	Drawn func(r feed.Row) string
+	// Unready reports whether a row belongs under the filter !ok although it is no fault, or not yet. It may be nil.
+	Unready func(r feed.Row) bool
 	// Advice follows the cell's text beneath the list. Filters, sorting and print do not see it. It may be nil.
 	Advice func(r feed.Row) string
 	// Count returns the count that the text ends with, which stays if the cell is cut. It may be nil.

@@ -43,9 +43,7 @@ func printRows(cols []Column, rows []feed.Row, now time.Time, wide, namespaces b
 		}
 		if shown[i] = !c.Data && !c.onScreen && !c.isHidden() && (wide || !c.Wide) && (c.Key != "namespace" || namespaces); shown[i] {
 			out.Titles = append(out.Titles, c.Title)
-			if c.Key == "verdict" {
-				out.VerdictTitle = c.Title
-			}
+			out.TitleKeys = append(out.TitleKeys, c.Key)
 		}
 	}
 	for _, r := range rows {

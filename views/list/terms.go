@@ -101,7 +101,8 @@ func (p *Pane) conditions(f filter.Filter, now time.Time) (out conditions, err e
 		status := p.decl.Columns[i]
 		out.all = append(out.all, func(r feed.Row, _ kinds.Labels) bool {
 			_, style := status.Cell(r, now)
-			return Severity(style) >= Severity(theme.Pending)
+			isUnready := status.Unready != nil && status.Unready(r)
+			return isUnready || Severity(style) >= Severity(theme.Pending)
 		})
 	}
 	for i, t := range f.Terms {

@@ -3,7 +3,6 @@ package diagnose
 import (
 	"context"
 	"fmt"
-	"path"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -38,6 +37,25 @@ type withWorkloads struct {
 type workloadInputs struct {
 	incidents *feed.Snapshot
 	workloads [len(workloadResources)]*feed.Snapshot
+}
+
+// state is that of the incidents, unless rows of workloads are older.
+func (in workloadInputs) state() feed.State {
+	state := in.incidents.State
+
+	for _, workloads := range in.workloads {
+		if workloads.State.Phase != feed.Stale {
+			continue
+		}
+
+		isOlder := state.Phase == feed.Stale && workloads.State.Since.Before(state.Since)
+		if isOlder || state.Phase == feed.Live {
+			state.Phase, state.Since = feed.Stale, workloads.State.Since
+			state.Why = workloads.State.Why
+		}
+	}
+
+	return state
 }
 
 func openWithWorkloads(env *views.Env, incidents *diagnosis.Incidents, namespace string) *withWorkloads {
@@ -109,7 +127,7 @@ func (w *withWorkloads) combine(ctx context.Context) {
 				gone = append(gone, id)
 			}
 		}
-		w.rows.Change(next.incidents.State, gone, changed)
+		w.rows.Change(next.state(), gone, changed)
 
 		select {
 		case <-ctx.Done():
@@ -159,14 +177,9 @@ func workingRowOf(gvr schema.GroupVersionResource) func(feed.Row) feed.Row {
 	}
 }
 
-// describeImages says if not all pods have the template's images. It drops the registries, which would hide the tags.
+// describeImages says if not all pods have the template's images.
 func describeImages(workload *kinds.WorkloadRow) string {
-	images := strings.Split(string(workload.Images), ",")
-	for i, image := range images {
-		images[i] = path.Base(image)
-	}
-
-	names := strings.Join(images, " ")
+	names := strings.Join(kube.BareImages(string(workload.Images)), " ")
 	if workload.Updated < workload.Current {
 		return fmt.Sprintf("%d/%d updated to %s", workload.Updated, workload.Current, names)
 	}

@@ -10,6 +10,7 @@ import (
 	"fathom/internal/finding"
 	"fathom/theme"
 	"fathom/views"
+	"fathom/views/kube"
 	"fathom/views/list"
 	"fathom/watchers/kinds"
 	"fathom/watchers/metrics"
@@ -19,25 +20,15 @@ import (
 type nodeMap struct {
 	zones    []zone
 	all      zone // every node, for where there is no room for each zone
-	ready    sums
+	ready    kube.NodeLoad
 	free     kinds.Amount
 	freeOn   int             // how many nodes take more pods
-	measured sums            // the nodes whose usage is known
+	measured kube.NodeLoad   // the nodes whose usage is known
 	usage    *metrics.Usages // of the nodes; may be nil
 	shows    string          // what the bars and cells stand for: "used", "requested", or "" if neither is known
 	longest  int             // the width of the longest name on a tile
 
 	down, degraded, cordoned int
-}
-
-// sums are amounts of the same nodes.
-type sums struct {
-	nodes                        int
-	used, requested, allocatable kinds.Amount
-}
-
-func (s *sums) add(used, requested, allocatable kinds.Amount) {
-	*s = sums{s.nodes + 1, s.used.Add(used), s.requested.Add(requested), s.allocatable.Add(allocatable)}
 }
 
 type zone struct {
@@ -79,6 +70,7 @@ func (c cell) with(o cell) cell {
 // mapOf arranges nodes that are sorted by zone. allPods is whether requested has the pods of all namespaces.
 func mapOf(nodes []*kinds.NodeRow, requested map[string]kinds.Amount, allPods bool, usage *metrics.Usages, now time.Time) nodeMap {
 	m := nodeMap{usage: usage}
+	m.ready, m.measured = kube.SumNodes(nodes, requested, usage)
 	measures := usage != nil && usage.Current() && usage.Len() > 0
 	if measures {
 		m.shows = "used"
@@ -99,7 +91,6 @@ func mapOf(nodes []*kinds.NodeRow, requested map[string]kinds.Amount, allPods bo
 			var u metrics.Usage
 			if u, known = usage.Of("", n.Name); known {
 				t.has.MilliCPU, t.has.Memory = int64(u.MilliCPU), u.Memory
-				m.measured.add(t.has, requested[n.Name], allocatable)
 			}
 		}
 		if a := allocatable; known && !n.Lost && a.MilliCPU > 0 && a.Memory > 0 {
@@ -120,7 +111,6 @@ func mapOf(nodes []*kinds.NodeRow, requested map[string]kinds.Amount, allPods bo
 		if n.Ready && isSummed {
 			free := capacity.FreeOn(n, requested[n.Name])
 			m.free, m.freeOn = m.free.Add(free), m.freeOn+int(min(free.Pods, 1))
-			m.ready.add(kinds.Amount{}, requested[n.Name], allocatable)
 		}
 		m.count(n, v.Health)
 	}

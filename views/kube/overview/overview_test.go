@@ -217,7 +217,7 @@ func TestSumsAreOverTheSameNodes(t *testing.T) {
 			return `{"items":[{"metadata":{"name":"worker-a1"},"usage":{"cpu":"1","memory":"4Gi"}},{"metadata":{"name":"gone"},"usage":{"cpu":"9","memory":"9Gi"}}]}`
 		}
 		got, measured := open(t, o, "", 5*time.Second).data.amounts()
-		if !measured || got.nodes != 1 || got.used.MilliCPU != 1000 || got.requested.MilliCPU != 11*250 || got.allocatable.MilliCPU != 4000 {
+		if !measured || got.Nodes != 1 || got.Used.MilliCPU != 1000 || got.Requested.MilliCPU != 11*250 || got.Allocatable.MilliCPU != 4000 {
 			t.Errorf("one node is measured, with 11 pods: %+v", got)
 		}
 
@@ -226,7 +226,7 @@ func TestSumsAreOverTheSameNodes(t *testing.T) {
 		lost.ObjectMeta, cordoned.Spec.Unschedulable = w.node(0).ObjectMeta, true
 		o.Put(kinds.ResourceOf(kinds.Nodes()), lost, w.node(1), cordoned)
 		got, measured = open(t, o, "", 5*time.Second).data.amounts()
-		if measured || got.nodes != 2 || got.requested.MilliCPU != 20*250 || got.allocatable.MilliCPU != 8000 {
+		if measured || got.Nodes != 2 || got.Requested.MilliCPU != 20*250 || got.Allocatable.MilliCPU != 8000 {
 			t.Errorf("two nodes are ready, with 20 pods: %+v", got)
 		}
 	})

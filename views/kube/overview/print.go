@@ -277,7 +277,7 @@ func (d *data) capacityLines(now time.Time) (out []line) {
 	}
 	ready := d.pic.Value.ready
 	add := func(m measure, unit string, show func(int64) string) {
-		have, total := m.of(ready.requested), m.of(ready.allocatable)
+		have, total := m.of(ready.Requested), m.of(ready.Allocatable)
 		l := line{level: theme.Good, name: m.name, value: new(have), total: new(total), unit: unit, stale: head.stale, status: show(have) + "/" + show(total)}
 		switch level := gauge(have, total).Level(); {
 		case total == 0:
@@ -301,9 +301,9 @@ func (d *data) capacityLines(now time.Time) (out []line) {
 	case d.usage.State.Phase == feed.Unsupported:
 		l.detail = "no metrics API"
 	case measured:
-		of := cmp.Or(all.allocatable, ready.allocatable)
-		l.level, l.status = theme.Good, fmt.Sprintf("cpu %s (%s)", figure.CPU(all.used.MilliCPU), percentOf(all.used.MilliCPU, of.MilliCPU))
-		l.detail = fmt.Sprintf("memory %s (%s)", figure.Bytes(all.used.Memory), percentOf(all.used.Memory, of.Memory))
+		of := cmp.Or(all.Allocatable, ready.Allocatable)
+		l.level, l.status = theme.Good, fmt.Sprintf("cpu %s (%s)", figure.CPU(all.Used.MilliCPU), percentOf(all.Used.MilliCPU, of.MilliCPU))
+		l.detail = fmt.Sprintf("memory %s (%s)", figure.Bytes(all.Used.Memory), percentOf(all.Used.Memory, of.Memory))
 	}
 	return append(out, l)
 }

@@ -2,7 +2,6 @@ package overview
 
 import (
 	"cmp"
-	"path"
 	"slices"
 	"strings"
 
@@ -151,11 +150,7 @@ func shortImages(images safe.Text, w int) safe.Text {
 		return images
 	}
 
-	all := strings.Split(images.String(), ",")
-	for i, image := range all {
-		all[i] = path.Base(image)
-	}
-
+	all := kube.BareImages(images.String())
 	first := draw.Apart(safe.Unmasked(all[0]), nil, w)
 	if first.Width() < len(all[0]) {
 		return first

@@ -106,7 +106,7 @@ func (f *frame) hasTrend() bool {
 	all, _ := f.amounts()
 	varies := func(m measure) bool {
 		graph := f.graphOf(m)
-		graph.Marks = []chart.Mark{{Value: float64(m.of(all.allocatable))}} // for the scale
+		graph.Marks = []chart.Mark{{Value: float64(m.of(all.Allocatable))}} // for the scale
 
 		return !graph.Flat()
 	}
@@ -133,16 +133,16 @@ func (f *frame) graphOf(m measure) chart.Graph {
 
 // amounts returns the sums that the screen is about. Those of the cluster are over the nodes that were measured or else, over the ready
 // ones. measured is whether the usage is known.
-func (d *data) amounts() (s sums, measured bool) {
+func (d *data) amounts() (s kube.NodeLoad, measured bool) {
 	o := d.pic.Value
 	switch {
-	case d.whole() && o.measured.nodes > 0:
+	case d.whole() && o.measured.Nodes > 0:
 		return o.measured, true
 	case d.whole():
 		return o.ready, false
 	}
 	u, measured := d.usage.Of("", "")
-	return sums{used: kinds.Amount{MilliCPU: int64(u.MilliCPU), Memory: u.Memory}, requested: o.Requested}, measured && d.usage.Current()
+	return kube.NodeLoad{Used: kinds.Amount{MilliCPU: int64(u.MilliCPU), Memory: u.Memory}, Requested: o.Requested}, measured && d.usage.Current()
 }
 
 // unlike says why the usage of some namespaces is no part of their requests: the two sums are not over the same pods.
@@ -187,13 +187,13 @@ func (f *frame) usagePanel(m measure) *panel {
 		return nil
 	}
 	all, measured := f.amounts()
-	used, requested, limit := m.of(all.used), m.of(all.requested), chart.Mark{Name: "allocatable", Value: float64(m.of(all.allocatable)), Hard: true}
+	used, requested, limit := m.of(all.Used), m.of(all.Requested), chart.Mark{Name: "allocatable", Value: float64(m.of(all.Allocatable)), Hard: true}
 	p := &panel{title: m.title}
-	note, usedOf, users, requesters := "", m.of(all.allocatable), "nodes", "capacity"
+	note, usedOf, users, requesters := "", m.of(all.Allocatable), "nodes", "capacity"
 	if !f.whole() {
 		limit, usedOf, users, requesters = chart.Mark{Name: "quota", Value: float64(f.quota(m))}, requested, "pods", "pods"
-	} else if n := len(f.pic.Value.Nodes); all.nodes < n {
-		note = "on " + figure.Count(all.nodes) + " of " + figure.Plural(n, "node")
+	} else if n := len(f.pic.Value.Nodes); all.Nodes < n {
+		note = "on " + figure.Count(all.Nodes) + " of " + figure.Plural(n, "node")
 	}
 	switch {
 	case !measured && m.name == cpu.name:
@@ -204,8 +204,8 @@ func (f *frame) usagePanel(m measure) *panel {
 	if f.w < wide && measured { // there is no room for more
 		note = ""
 
-		if n := len(f.pic.Value.Nodes); f.whole() && all.nodes < n && m.name == cpu.name && p.count != "" {
-			p.count, note = m.show(used)+" used", figure.Count(all.nodes)+"/"+figure.Plural(n, "node")
+		if n := len(f.pic.Value.Nodes); f.whole() && all.Nodes < n && m.name == cpu.name && p.count != "" {
+			p.count, note = m.show(used)+" used", figure.Count(all.Nodes)+"/"+figure.Plural(n, "node")
 		}
 	}
 	p.note = f.noted(f.stale(kinds.Pods(), f.now), note)
@@ -277,7 +277,7 @@ func (f *frame) clusterGauge(m measure, isRequested bool, have, total int64, wid
 
 	// On which nodes it is free matters more than the amounts, which would not add up without that.
 	explained := safe.Sprintf("%s on %s", free, figure.Plural(nodes.freeOn, "node"))
-	if labelWidth := g.Label.Width() + explained.Width(); nodes.freeOn < nodes.ready.nodes && width >= labelWidth+leastBar {
+	if labelWidth := g.Label.Width() + explained.Width(); nodes.freeOn < nodes.ready.Nodes && width >= labelWidth+leastBar {
 		if !isRequested {
 			g = withAmounts
 		}
@@ -298,7 +298,7 @@ func (f *frame) clusterGauge(m measure, isRequested bool, have, total int64, wid
 // paintShares lists who requests most, on the scale of the total above them.
 func (f *frame) paintShares(a draw.Area, m measure) {
 	all, _ := f.amounts()
-	base := cmp.Or(all.allocatable, all.requested)
+	base := cmp.Or(all.Allocatable, all.Requested)
 	shares, nameW := m.shares(&f.pic.Value.Overview), 0
 	shares = shares[:min(len(shares), max(0, a.H()))]
 	for _, x := range shares {
@@ -350,9 +350,9 @@ func (f *frame) podsPanel() *panel {
 			line("failed", c.Failed, theme.Bad, &pane.Where{Label: "failed", Match: list.Of(func(p *kinds.PodRow) bool { return p.Phase == "Failed" })})
 		}
 		room := f.pic.Value.ready
-		if most := safe.Sprintf("capacity %s", podSlots.show(room.allocatable.Pods)); f.whole() && room.allocatable.Pods > 0 && s.H()-y >= 3 && most.Width() < s.W() {
+		if most := safe.Sprintf("capacity %s", podSlots.show(room.Allocatable.Pods)); f.whole() && room.Allocatable.Pods > 0 && s.H()-y >= 3 && most.Width() < s.W() {
 			s.Text(1, s.H()-2, theme.Dim, most)
-			chart.Bar(s.Area, f.th, 1, s.H()-1, s.W()-1, percentGauge(room.requested.Pods, room.allocatable.Pods))
+			chart.Bar(s.Area, f.th, 1, s.H()-1, s.W()-1, percentGauge(room.Requested.Pods, room.Allocatable.Pods))
 		}
 		return nil
 	}}
