@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"fathom/internal/coverage"
+	"fathom/ui/pane"
 	"fathom/watchers/feed"
 )
 
@@ -47,4 +48,21 @@ func TestATenantsGapLeavesRoomForTheWayBack(t *testing.T) {
 	w.list.state.Lacks = coverage.Failed
 	s.passes(time.Second)
 	s.mustShow(t, "could not read all certificatesigningrequests")
+}
+
+func TestACutReasonStillSaysForbidden(t *testing.T) {
+	var gaps []coverage.Gap
+	for _, resource := range []string{"nodes", "persistentvolumes", "storageclasses.storage.k8s.io", "volumeattachments.storage.k8s.io"} {
+		gaps = append(gaps, coverage.Gap{Resource: resource, Level: coverage.Forbidden, Why: "forbidden"})
+	}
+
+	s, w := previewScreen(t, 80, 24)
+	w.list.ref.Namespace = pane.AllNamespaces
+	w.list.state = feed.State{Phase: feed.Live}.With(gaps...)
+	s.passes(time.Second)
+	s.mustShow(t, "partly forbidden: could not read all nodes, persistentvolumes")
+
+	w.list.state = feed.State{Phase: feed.Live}.With(append(gaps, coverage.Gap{Resource: "events", Level: coverage.Failed, Why: "503"})...)
+	s.passes(time.Second)
+	s.mustShow(t, "─ could not read all events (503)")
 }

@@ -3,6 +3,7 @@ package ui
 import (
 	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
@@ -164,15 +165,25 @@ func (m *Model) drawPane(a draw.Area, r draw.Rect, p pane.Pane, frame paneFrame)
 	}
 	if !t.Scope.IsEmpty() {
 		const least = 8
-		name = append(name, draw.Span{Text: safe.Lit(" ")}, draw.Span{Text: draw.Apart(t.Scope, nil, max(least, room-draw.SpansWidth(state)-1)), Style: theme.Strong})
+		name = append(name, draw.Span{Text: safe.Lit(" ")}, draw.Span{Text: fitScope(t.Scope, max(least, room-draw.SpansWidth(state)-1)), Style: theme.Strong})
 	}
 	if frame.source.Past {
 		a.PastBox(append(name, title...), state, focused, m.o.Theme)
 	} else {
 		a.Box(append(name, title...), state, focused, m.o.Theme)
 	}
-	drawLowerLine(a, frame, notices{why: why, style: state[len(state)/2].Style, isExpected: isExpected, caveat: t.Caveat.Mark})
+	isDenial := st.Phase == feed.Live && st.Lacks == coverage.Forbidden
+	drawLowerLine(a, frame, notices{why: why, style: state[len(state)/2].Style, isExpected: isExpected, isDenial: isDenial, caveat: t.Caveat.Mark})
 	return draw.Rect{X: r.X + 1, Y: r.Y + 1, W: inner.W(), H: inner.H()}
+}
+
+// fitScope shortens a scope as a name, but uses kubectl's short name where that would leave "all…ces".
+func fitScope(scope safe.Text, width int) safe.Text {
+	if before, isAll := strings.CutSuffix(scope.String(), "all namespaces"); isAll && scope.Width() > width {
+		scope = safe.String(before + "all ns")
+	}
+
+	return draw.Apart(scope, nil, width)
 }
 
 // stateSpans describes the state of a source for the corner of its pane: a glyph, a word, a colour, and the age of the

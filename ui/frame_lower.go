@@ -13,7 +13,17 @@ type notices struct {
 	why        safe.Text // the reason for a state, if the upper line has no room for it
 	style      theme.Style
 	isExpected bool   // the reason is a tenant's gap, which the help has too
+	isDenial   bool   // the worst that the live rows lack is forbidden
 	caveat     string // its mark
+}
+
+// whyWithin cuts the reason. A list of forbidden kinds ends with its cause, which must not be what is lost.
+func (n notices) whyWithin(width int) safe.Text {
+	if n.isDenial && n.why.Width() > width {
+		return safe.Concat(safe.Lit("partly forbidden: "), n.why).Truncate(width)
+	}
+
+	return n.why.Truncate(width)
 }
 
 func (n notices) caveatText() safe.Text {
@@ -37,7 +47,7 @@ func drawLowerLine(a draw.Area, frame paneFrame, n notices) {
 	}
 
 	if !n.why.IsEmpty() {
-		why := safe.Concat(safe.Lit(" "), n.why.Truncate(max(1, free.W-padding)), safe.Lit(" "))
+		why := safe.Concat(safe.Lit(" "), n.whyWithin(max(1, free.W-padding)), safe.Lit(" "))
 		a.Text(a.W()-2-why.Width(), free.Y, n.style, why)
 		free.W -= why.Width()
 	}

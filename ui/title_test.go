@@ -33,3 +33,19 @@ func TestTitleNamesTheNamespacesThatWereRead(t *testing.T) {
 		}
 	}
 }
+
+func TestACutScopeStaysRecognisable(t *testing.T) {
+	for _, c := range []struct {
+		scope string
+		width int
+		want  string
+	}{
+		{"all namespaces", 14, "all namespaces"},
+		{"all namespaces", 8, "all ns"},
+		{"web in all namespaces", 13, "web in all ns"},
+	} {
+		if got := fitScope(safe.String(c.scope), c.width).String(); got != c.want {
+			t.Errorf("%s in %d cells: got %q, want %q", c.scope, c.width, got, c.want)
+		}
+	}
+}
