@@ -2,6 +2,7 @@ package placement
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"fathom/internal/figure"
@@ -141,13 +142,18 @@ func (p *placement) drawPending(a draw.Area, focused bool) {
 }
 
 // Summary implements pane.Summarizer: the matches or, without any, the number of pods in each class.
-func (p *placement) Summary() (spans []draw.Span) {
+func (p *placement) Summary() []draw.Span {
 	if matcher := p.pic.query.matcher; matcher != nil {
 		return []draw.Span{
 			{Text: draw.Apart(safe.String(matcher.label), nil, 24), Style: theme.Match}, {Text: safe.Sprintf(" %s", p.pic.tally.String())},
 		}
 	}
 
+	return p.classCounts(kube.ClassOrder[:])
+}
+
+// classCounts returns a glyph and a text for each class that has pods.
+func (p *placement) classCounts(classes []kinds.PodClass) (spans []draw.Span) {
 	add := func(n int, class kinds.PodClass, word string) {
 		if n > 0 {
 			spans = append(spans,
@@ -156,7 +162,7 @@ func (p *placement) Summary() (spans []draw.Span) {
 		}
 	}
 
-	for _, class := range kube.ClassOrder {
+	for _, class := range classes {
 		if add(p.pic.pods.ByClass[class], class, class.String()); class == kinds.PodFailing {
 			add(p.pic.pods.Failed, class, "failed")
 		}
@@ -167,7 +173,16 @@ func (p *placement) Summary() (spans []draw.Span) {
 
 func (p *placement) drawHead(a draw.Area) {
 	load, spans := safe.String(p.describeLoad(false)), p.Summary()
-	if isCrowded := draw.SpansWidth(spans)+load.Width()+3 > a.W(); isCrowded && p.filtered == nil && p.pic.query.matcher != nil {
+	isCrowded := draw.SpansWidth(spans)+load.Width()+3 > a.W()
+
+	switch {
+	case p.pic.query.matcher == nil:
+		problems := p.classCounts(kube.ClassOrder[:slices.Index(kube.ClassOrder[:], kinds.PodRunning)])
+		if draw.SpansWidth(problems)+moreCounts.Text.Width()+load.Width()+2 > a.W() { // they matter more than the whole legend
+			load = safe.String(p.describeLoad(true))
+		}
+		spans = wholeCounts(spans, a.W()-load.Width()-2)
+	case isCrowded && p.filtered == nil:
 		load = safe.String(p.describeLoad(true))
 		spans = []draw.Span{{Text: safe.String(p.pic.tally.String())}} // the other panes name the selection
 	}
@@ -175,6 +190,24 @@ func (p *placement) drawHead(a draw.Area) {
 
 	a.Spans(1, 0, end-1, spans)
 	a.Text(end, 0, theme.Header, load)
+}
+
+// moreCounts stands for the counts that do not fit.
+var moreCounts = draw.Span{Text: safe.Lit("…  "), Style: theme.Dim}
+
+// wholeCounts drops the last counts that do not fit, because a number without its word means nothing. Each count is a glyph and a text.
+func wholeCounts(spans []draw.Span, width int) []draw.Span {
+	const spansPerCount = 2
+
+	if draw.SpansWidth(spans) <= width {
+		return spans
+	}
+
+	for len(spans) > 0 && draw.SpansWidth(spans)+moreCounts.Text.Width() > width {
+		spans = spans[:len(spans)-spansPerCount]
+	}
+
+	return append(spans, moreCounts)
 }
 
 // describeSelected is for the lines at the bottom.

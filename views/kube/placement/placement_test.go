@@ -2,6 +2,7 @@ package placement
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -153,6 +154,19 @@ func TestForbiddenNodesAreAGapBesideThePods(t *testing.T) {
 	if state := p.State(); state.Phase != feed.Live || !state.Partial || state.Why != "could not read all nodes (forbidden)" {
 		t.Errorf("%+v", state)
 	}
+}
+
+func TestHeadKeepsCountsWholeAndApartFromTheLegend(t *testing.T) {
+	p := placementPane(t, false, placementFixture(3, 4, 9), "")
+	whole := regexp.MustCompile(`^ (\S \d+ (failing|unknown|pending|not ready|starting|terminating|running|completed)  )+(…  )? *(cpu, mem )?requested *$`)
+
+	for width := 50; width < 160; width++ {
+		if head, _, _ := strings.Cut(ansi.Strip(testviews.Rendered(p, p.env.Theme, width, 20)), "\n"); !whole.MatchString(head) {
+			t.Errorf("%d columns: %q", width, head)
+		}
+	}
+
+	testviews.MustSay(t, testviews.Frame(p, 78, 20), "12 not ready")
 }
 
 func TestPlacementFilter(t *testing.T) {
