@@ -2,6 +2,8 @@ package main
 
 import (
 	"fmt"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	tea "charm.land/bubbletea/v2"
@@ -47,6 +49,8 @@ func TestNoKeyIgnoresMarksSilently(t *testing.T) {
 				t.Fatal("Space neither marks a row nor says why")
 			}
 
+			h.checkSave()
+
 			for _, group := range keys.Help(cat.Scopes(p)) {
 				for _, b := range group.Bindings {
 					if b.Scope != keymap.Table && h.checkMarks(b) {
@@ -84,6 +88,30 @@ func (h *visitor) checkMarks(b keymap.Binding) bool {
 	}
 
 	return true
+}
+
+// checkSave saves in each format that is offered. The key does not depend on the selected row, and has its effect only after the prompt.
+func (h *visitor) checkSave() {
+	save := h.cat.Do(h.pane, keymap.SaveTable)
+	if save == nil || h.pane.Title().Marks == 0 {
+		return
+	}
+
+	prompt, asks := save().(pane.AskMsg)
+	if !asks {
+		return
+	}
+
+	for word := range strings.FieldsSeq(prompt.Hint.String()) {
+		if !strings.HasPrefix(word, ".") {
+			continue
+		}
+
+		file := filepath.Join(h.TempDir(), "saved"+word)
+		if said, _, _ := strings.Cut(h.describe(prompt.Answer(file)), file); !strings.Contains(said, "marked") {
+			h.Errorf("saving as %s ignores the marks: %s", word, said)
+		}
+	}
 }
 
 // result describes what a key asks of the screen.

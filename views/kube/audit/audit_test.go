@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"fathom/keymap"
 	"fathom/test/kit/testenv"
 	"fathom/test/kit/testorigin"
 	"fathom/test/kit/testviews"
@@ -92,6 +93,24 @@ func TestSaveAs(t *testing.T) {
 
 		if _, ok := p.SaveAs(".yaml"); ok {
 			t.Error("a report has no YAML format")
+		}
+	})
+}
+
+func TestMarksReplaceTheReport(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := openAudit(t)
+		completeAudit(p)
+		testviews.Frame(p, 80, 24)
+		p.Do(keymap.Mark)
+
+		for extension := range formatByExtension {
+			if _, ok := p.SaveAs("." + extension); ok {
+				t.Errorf(".%s saves the whole report although a row is marked", extension)
+			}
+		}
+		if formats := p.SaveFormats().String(); strings.Contains(formats, ".sarif") {
+			t.Errorf("the prompt offers %s", formats)
 		}
 	})
 }

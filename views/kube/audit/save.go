@@ -10,6 +10,7 @@ import (
 	"fathom/analysis/audit/report"
 	"fathom/internal/safe"
 	"fathom/views"
+	"fathom/views/list"
 )
 
 var formatByExtension = map[string]string{
@@ -19,13 +20,20 @@ var formatByExtension = map[string]string{
 
 // SaveFormats implements Saver. It fits beside the suggested name in 80 columns.
 func (p *auditPane) SaveFormats() safe.Text {
+	if p.hasMarks() {
+		return safe.Lit("marked rows: .txt .csv .json .yaml .md")
+	}
+
 	return safe.Lit(".html .md .txt .csv .json .sarif .yaml")
 }
 
-// SaveAs renders the whole report, whatever is filtered or folded.
+func (p *auditPane) hasMarks() bool { return len(list.Marked[*row](p.Pane)) > 0 }
+
+// SaveAs renders the whole report, whatever is filtered or folded. Marked rows are saved as in any list, because a report
+// of some checks would pass for a complete audit.
 func (p *auditPane) SaveAs(extension string) (_ views.FileContent, ok bool) {
 	format, ok := formatByExtension[strings.TrimPrefix(extension, ".")]
-	if !ok {
+	if !ok || p.hasMarks() {
 		return views.FileContent{}, false
 	}
 
