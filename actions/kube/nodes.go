@@ -26,7 +26,10 @@ func cordon() actions.Action {
 			return unstructured.SetNestedField(o.Object, true, "spec", "unschedulable")
 		},
 		Preview: func(ctx context.Context, c *cluster.Cluster, t actions.Target, _, _ *unstructured.Unstructured) impact.Notes {
-			return impact.Notes{impact.Info.Says(staying(ctx, c, t)), impact.Routine.Says("New pods will not be scheduled here unless they tolerate the unschedulable taint (DaemonSet pods do).")}
+			pods := impact.Info.Says(staying(ctx, c, t))
+			pods.Variant = t.Name // in one note for several nodes, the count would read as their sum
+
+			return impact.Notes{pods, impact.Routine.Says("New pods will not be scheduled here unless they tolerate the unschedulable taint (DaemonSet pods do).")}
 		},
 		Done: func(actions.Request) string { return "is cordoned" },
 	})
