@@ -4,7 +4,9 @@ package images
 import (
 	"context"
 	"maps"
+	"path"
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/util/sets"
 
@@ -22,6 +24,17 @@ type Image struct {
 	Containers int64    // including init containers and debug containers
 	Namespaces []string // sorted
 	Workloads  []string // sorted, as KIND/NAME; a pod without an owner stands for itself
+}
+
+// Tag returns the tag that is pulled: "latest" if the reference has neither a tag nor a digest, and "" if it has only a digest.
+func (i *Image) Tag() string {
+	name, _, hasDigest := strings.Cut(i.GetName(), "@")
+	_, tag, hasTag := strings.Cut(path.Base(name), ":") // an earlier colon precedes the registry's port
+	if !hasTag && !hasDigest {
+		return "latest"
+	}
+
+	return tag
 }
 
 // Question returns the question whose rows are the images in a selection of namespaces.

@@ -2,6 +2,7 @@ package rbac
 
 import (
 	"context"
+	"iter"
 	"slices"
 	"strings"
 
@@ -19,7 +20,9 @@ func (c Cluster) RulesOf(ctx context.Context, o *unstructured.Unstructured) (row
 	if kind := watchers.TextAt(o.Object, "roleRef", "kind"); kind != "" {
 		b := newBinding(o.GetNamespace(), o.GetName(), rbacv1.RoleRef{Kind: kind, Name: watchers.TextAt(o.Object, "roleRef", "name")}, nil)
 		p := &Policy{bindings: []binding{b}, rules: map[role][]rbacv1.PolicyRule{}}
-		rows = matrix(c.granted(ctx, p)[b.namespace], "")
+		for _, rules := range c.granted(ctx, p) {
+			rows = matrix(rules, "")
+		}
 		return rows, p.answer(), p.failureIfEmpty(rows)
 	}
 	r, err := roleIn(o)
@@ -33,19 +36,22 @@ func (c Cluster) RulesOf(ctx context.Context, o *unstructured.Unstructured) (row
 	return matrix(r.Rules, ""), a, err
 }
 
-// granted reads the roles of the bindings, and returns the rules that are in effect, by the namespace of the binding.
-func (c Cluster) granted(ctx context.Context, p *Policy) map[string][]rbacv1.PolicyRule {
+// granted reads the roles of the bindings, and yields each binding with the rules that it puts into effect.
+func (c Cluster) granted(ctx context.Context, p *Policy) iter.Seq2[binding, []rbacv1.PolicyRule] {
 	p.readRoles(ctx, c.Hub)
+	outside := c.clusterScoped(ctx)
 
-	places, outside := map[string][]rbacv1.PolicyRule{}, c.clusterScoped(ctx)
-	for _, b := range p.bindings {
-		rules := p.rules[b.role]
-		if b.namespace != "" {
-			rules = boundInNamespace(rules, b.namespace, outside)
+	return func(yield func(binding, []rbacv1.PolicyRule) bool) {
+		for _, b := range p.bindings {
+			rules := p.rules[b.role]
+			if b.namespace != "" {
+				rules = boundInNamespace(rules, b.namespace, outside)
+			}
+			if !yield(b, rules) {
+				return
+			}
 		}
-		places[b.namespace] = append(places[b.namespace], rules...)
 	}
-	return places
 }
 
 // boundInNamespace returns what is left of rules if a RoleBinding grants them: nothing about URLs, and about resources that are outside

@@ -21,6 +21,7 @@ type Rule struct {
 	Resource string // "deployments.apps", "pods/exec", "*" for the core group, "*.*" for everything, or the path of a URL, such as "/healthz"
 	Names    string // if only objects with these names are meant
 	Verbs    map[string]bool
+	Bindings []string // only for a subject: those that grant some of the verbs, as NAME or NAMESPACE/NAME, sorted
 }
 
 func (r *Rule) ID() string { return r.Resource + " " + r.Names + " " + r.Where }

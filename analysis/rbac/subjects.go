@@ -3,6 +3,9 @@ package rbac
 import (
 	"cmp"
 	"context"
+	"iter"
+	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -83,9 +86,7 @@ func (c Cluster) RulesOfSubject(ctx context.Context, subject rbacv1.Subject, fal
 	}
 
 	p.bindings = slices.DeleteFunc(p.bindings, func(b binding) bool { return !slices.ContainsFunc(b.subjects, means) })
-	for namespace, rules := range c.granted(ctx, p) {
-		rows = append(rows, matrix(rules, cmp.Or(namespace, everywhere))...)
-	}
+	rows = mergeGrants(c.granted(ctx, p))
 
 	a = p.answer()
 	if subject.Kind == rbacv1.UserKind {
@@ -93,4 +94,29 @@ func (c Cluster) RulesOfSubject(ctx context.Context, subject rbacv1.Subject, fal
 	}
 
 	return rows, a, p.failureIfEmpty(rows)
+}
+
+// mergeGrants returns one row for each resource and place, with the verbs and the names of all bindings that grant it.
+func mergeGrants(grants iter.Seq2[binding, []rbacv1.PolicyRule]) (rows []feed.Row) {
+	byID := map[string]*Rule{}
+
+	for b, rules := range grants {
+		for _, row := range matrix(rules, cmp.Or(b.namespace, everywhere)) {
+			rule := row.(*Rule)
+			if byID[rule.ID()] == nil {
+				byID[rule.ID()] = rule
+				rows = append(rows, rule)
+			}
+
+			merged := byID[rule.ID()]
+			maps.Copy(merged.Verbs, rule.Verbs)
+			merged.Bindings = append(merged.Bindings, path.Join(b.namespace, b.name))
+		}
+	}
+
+	for _, rule := range byID {
+		slices.Sort(rule.Bindings)
+	}
+
+	return rows
 }

@@ -38,6 +38,7 @@ func newImages(env *views.Env, r pane.Ref) (pane.Pane, error) {
 		One: "image", Scope: cmp.Or(r.Namespace, "all namespaces"), Sort: "name", None: "No active pods" + kube.InWords(r.Namespace) + ".",
 		Columns: []list.Column{
 			list.Word("IMAGE", "name", I.GetName).Ends().Long().WithWidth(48).WithMin(36).WithMax(96).WithPriority(0),
+			list.Word("TAG", "tag", I.Tag).WithMax(24).WithPriority(5),
 			list.Number("PODS", "pods", func(i I) int64 { return i.Pods }).WithPriority(0),
 			list.Number("CONTAINERS", "containers", func(i I) int64 { return i.Containers }).WithPriority(4),
 			namespaces,

@@ -66,6 +66,10 @@ func newRules(env *views.Env, r pane.Ref, scope string, read reader) (pane.Pane,
 		}).WithWidth(len(v)).WithPriority(1).JSON(func(row feed.Row) any { return row.(R).May(v) }))
 	}
 	cols = append(cols, list.Word("OTHER", "other", R.Others).WithPriority(2).WithMax(40), list.Data("names", func(r R) any { return r.Names }))
+	if isSubject(r.Object) {
+		bindings := list.Word("BINDINGS", "bindings", func(r R) string { return strings.Join(r.Bindings, ", ") })
+		cols = append(cols, bindings.Long().WithWidth(24).WithMax(64).WithPriority(3).JSON(list.Of(func(r R) any { return r.Bindings })))
+	}
 	return newAnswered(env, r, read, list.Spec{
 		One: "rule", Scope: scope, Columns: cols, Sort: "resource", None: "No rule allows this.",
 		Always: func(row feed.Row) bool { return row.(R).IsWide() }, // it may be for what the filter names

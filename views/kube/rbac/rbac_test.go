@@ -101,6 +101,42 @@ func TestRulesOfAccountsAndBindings(t *testing.T) {
 	}
 }
 
+func TestRulesOfASubjectNameTheirBindings(t *testing.T) {
+	role := func(name, resource, verb string) string {
+		return fmt.Sprintf(`{"metadata":{"name":%q},"rules":[{"apiGroups":[""],"resources":[%q],"verbs":[%q]}]}`, name, resource, verb)
+	}
+	binding := func(namespace, name, role string) string {
+		return fmt.Sprintf(`{"metadata":{"namespace":%q,"name":%q},"roleRef":{"kind":"ClusterRole","name":%q},"subjects":[{"kind":"User","name":"ada"}]}`,
+			namespace, name, role)
+	}
+	env := testenv.OfOrigin(t, testorigin.RBAC(map[string][]string{
+		"ClusterRole":        {role("read", "pods", "get"), role("remove", "pods", "delete"), role("peek", "secrets", "get")},
+		"ClusterRoleBinding": {binding("", "removers", "remove"), binding("", "readers", "read")},
+		"RoleBinding":        {binding("shop", "peekers", "peek")},
+	}))
+
+	p, err := RulesView().Open(env, pane.Ref{View: "rules", Object: pane.Object{Kind: "User", Name: "ada"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.Open()
+	defer p.Close()
+	testviews.CarryOut(p.(pane.Starter).Start())
+
+	var got []string
+	for _, row := range p.(answered).Shown.All() {
+		rule := row.(*rbac.Rule)
+		got = append(got, fmt.Sprint(rule.Resource, slices.Sorted(maps.Keys(rule.Verbs)), rule.Bindings))
+	}
+	if want := []string{"pods[delete get] [readers removers]", "secrets[get] [shop/peekers]"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+
+	for _, width := range []int{78, 198} {
+		testviews.MustSay(t, testviews.Frame(p, width, 20), "readers, removers")
+	}
+}
+
 func TestWhoCanSaysNothingBeforeItHasRead(t *testing.T) {
 	p, err := newWhoCan(testenv.OfOrigin(t, testorigin.New()), pane.Ref{Namespace: "shop", Object: pane.Object{Name: "get secrets"}})
 	if err != nil {
