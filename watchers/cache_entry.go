@@ -118,8 +118,8 @@ func (c *cache) load(ctx context.Context, e *cacheEntry, from fetch, emit func(P
 
 // identify returns an object's metadata, and what may be kept of it. A Secret's annotations can hold its values.
 func (e *cacheEntry) identify(item []byte) (*kinds.Meta, []byte, error) {
-	var o metav1.PartialObjectMetadata
-	if err := onlyIdentity.DecodeObject(item, &o); err != nil {
+	o, err := onlyIdentity.DecodeMetadata(item)
+	if err != nil {
 		return nil, nil, err
 	}
 
@@ -129,13 +129,13 @@ func (e *cacheEntry) identify(item []byte) (*kinds.Meta, []byte, error) {
 	}
 
 	o.Annotations, o.ManagedFields = nil, nil
-	item, err := json.Marshal(&o)
+	item, err = json.Marshal(&metav1.PartialObjectMetadata{ObjectMeta: *o})
 
 	return meta, item, err
 }
 
 // onlyIdentity drops annotations and managedFields.
-var onlyIdentity = encoded.Cut{encoded.Metadata: encoded.Drop(12, 17)}
+var onlyIdentity = encoded.Drop(12, 17)
 
 // replay passes on the objects of a request, in the order of a list.
 func (c *cache) replay(e *cacheEntry, q request, emit func(Page) error) error {

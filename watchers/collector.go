@@ -24,15 +24,27 @@ type Collector struct {
 // AsObjects collects whole objects.
 func AsObjects(do func(*unstructured.Unstructured)) Collector {
 	return Collector{request: func(ctx context.Context, h *Hub, q Query) (int, error) {
-		return requestList(ctx, h, q, Whole, cmp.Or(h.wholePage, pageSize), unstructuredOf, do)
+		return requestList(ctx, h, q, Whole, cmp.Or(h.wholePage, pageSize), q.detail.object, do)
 	}}
 }
 
 // AsMetadata collects objects with only their metadata, so that secrets stay where they are.
 func AsMetadata(do func(*unstructured.Unstructured)) Collector {
 	return Collector{request: func(ctx context.Context, h *Hub, q Query) (int, error) {
-		return requestList(ctx, h, q, OnlyMeta, metasPage, metadataOf, do)
+		return requestList(ctx, h, q, OnlyMeta, metasPage, q.detail.metadata, do)
 	}}
+}
+
+// WithoutFieldSets makes [AsObjects] or [AsMetadata] leave out the fieldsV1 of managedFields, which take as long to decode as
+// all the rest. The entries keep their manager and their time.
+func (c Collector) WithoutFieldSets() Collector {
+	request := c.request
+	c.request = func(ctx context.Context, h *Hub, q Query) (int, error) {
+		q.detail = withoutFieldSets
+		return request(ctx, h, q)
+	}
+
+	return c
 }
 
 // AsTyped collects objects of a built-in kind, several times as fast as [AsObjects]. cut may be nil.

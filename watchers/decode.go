@@ -1,7 +1,6 @@
 package watchers
 
 import (
-	"encoding/json"
 	"fmt"
 	goruntime "runtime"
 
@@ -9,7 +8,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	utiljson "k8s.io/apimachinery/pkg/util/json"
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"fathom/watchers/encoded"
@@ -42,29 +40,72 @@ func Unstructured(obj []byte) (*unstructured.Unstructured, error) {
 
 // unstructuredOf decodes a whole object.
 func unstructuredOf(obj []byte, kind schema.GroupVersionKind) (*unstructured.Unstructured, error) {
-	o := &unstructured.Unstructured{}
+	return allFields.object(obj, kind)
+}
+
+// detail is how much of an object's managedFields is decoded.
+type detail uint8
+
+const (
+	allFields detail = iota
+	withoutFieldSets
+)
+
+var omitsFieldSets = encoded.Omit{"metadata": encoded.FieldSets}
+
+// object decodes all of an object.
+func (d detail) object(obj []byte, kind schema.GroupVersionKind) (o *unstructured.Unstructured, err error) {
+	o = &unstructured.Unstructured{}
 	if encoded.IsJSON(obj) {
-		err := utiljson.Unmarshal(obj, &o.Object)
+		o.Object, err = encoded.Tree(obj, d.omit())
 		if o.GetKind() == "" && kind.Kind != "" {
 			o.SetGroupVersionKind(kind)
 		}
 		return o, err
 	}
+
 	typed, _, err := scheme.Codecs.UniversalDeserializer().Decode(obj, nil, nil)
-	if err == nil {
-		o.Object, err = runtime.DefaultUnstructuredConverter.ToUnstructured(typed)
+	if err != nil {
+		return o, err
 	}
+	if meta, ok := typed.(metav1.Object); ok {
+		d.trim(meta.GetManagedFields())
+	}
+
+	o.Object, err = runtime.DefaultUnstructuredConverter.ToUnstructured(typed)
 	return o, err
 }
 
-// metadataOf decodes the metadata of an object, and nothing else that the origin may have sent.
-func metadataOf(obj []byte, _ schema.GroupVersionKind) (*unstructured.Unstructured, error) {
+func (d detail) omit() encoded.Omit {
+	if d == withoutFieldSets {
+		return omitsFieldSets
+	}
+	return nil
+}
+
+func (d detail) trim(entries []metav1.ManagedFieldsEntry) {
+	if d == withoutFieldSets {
+		for i := range entries {
+			entries[i].FieldsV1 = nil
+		}
+	}
+}
+
+// metadata decodes the metadata of an object, and nothing else that the origin may have sent.
+func (d detail) metadata(obj []byte, _ schema.GroupVersionKind) (*unstructured.Unstructured, error) {
+	if encoded.IsJSON(obj) {
+		meta, err := encoded.Tree(encoded.MetadataInJSON(obj), d.omit()["metadata"])
+		return &unstructured.Unstructured{Object: map[string]any{"metadata": meta}}, err
+	}
+
 	var m metav1.PartialObjectMetadata
 	if err := encoded.Cut(nil).DecodeObject(obj, &m); err != nil {
 		return nil, err
 	}
-	o, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&m.ObjectMeta)
-	return &unstructured.Unstructured{Object: map[string]any{"metadata": o}}, err
+	d.trim(m.ManagedFields)
+
+	meta, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&m.ObjectMeta)
+	return &unstructured.Unstructured{Object: map[string]any{"metadata": meta}}, err
 }
 
 // Object is an object of any kind, typed or unstructured.
@@ -109,17 +150,11 @@ func (s *source) decode(obj []byte) (feed.Row, error) {
 
 // plainRow returns the row of an object that has neither a typed row nor a Table.
 func plainRow(p *kinds.Projector, obj []byte) (feed.Row, error) {
-	var m metav1.ObjectMeta
-	if encoded.IsJSON(obj) {
-		var o wireObject
-		if err := json.Unmarshal(obj, &o); err != nil {
-			return nil, fmt.Errorf("cannot decode object: %w", err)
-		}
-		m = o.Metadata.object()
-	} else if err := encoded.CutMeta.Decode(encoded.BytesField(encoded.Unwrap(obj), encoded.Metadata), &m); err != nil {
+	m, err := encoded.CutMeta.DecodeMetadata(obj)
+	if err != nil {
 		return nil, fmt.Errorf("cannot decode object: %w", err)
 	}
-	return &TableRow{Meta: p.Meta(&m), Cells: []any{m.Name}}, nil
+	return &TableRow{Meta: p.Meta(m), Cells: []any{m.Name}}, nil
 }
 
 // TextAt returns the string at a path in an object, or "" if there is none.

@@ -3,6 +3,9 @@ package watchers
 import (
 	"strings"
 
+	"fathom/watchers/encoded"
+
+	"github.com/tidwall/gjson"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/labels"
@@ -47,22 +50,47 @@ func (o ListOptions) Filter() (func(obj []byte) (bool, error), error) {
 	if err != nil {
 		return nil, err
 	}
-	decode := unstructuredOf
-	if byFields.Empty() {
-		decode = metadataOf
-	}
+
 	return func(obj []byte) (bool, error) {
-		if byLabels.Empty() && byFields.Empty() {
-			return true, nil
+		if matches, err := matchesLabels(obj, byLabels); !matches {
+			return false, err
 		}
-		u, err := decode(obj, schema.GroupVersionKind{})
+		return matchesFields(obj, byFields)
+	}, nil
+}
+
+func matchesLabels(obj []byte, selector labels.Selector) (bool, error) {
+	if selector.Empty() {
+		return true, nil
+	}
+
+	meta, err := encoded.CutMeta.DecodeMetadata(obj)
+	return err == nil && selector.Matches(labels.Set(meta.Labels)), err
+}
+
+func matchesFields(obj []byte, selector fields.Selector) (bool, error) {
+	if selector.Empty() {
+		return true, nil
+	}
+
+	textAt := func(path []string) string {
+		for i, name := range path {
+			path[i] = gjson.Escape(name)
+		}
+		return gjson.GetBytes(obj, strings.Join(path, ".")).Str
+	}
+	if !encoded.IsJSON(obj) {
+		o, err := withoutFieldSets.object(obj, schema.GroupVersionKind{})
 		if err != nil {
 			return false, err
 		}
-		has := fields.Set{}
-		for _, r := range byFields.Requirements() {
-			has[r.Field] = TextAt(u.Object, strings.Split(r.Field, ".")...)
-		}
-		return byLabels.Matches(labels.Set(u.GetLabels())) && byFields.Matches(has), nil
-	}, nil
+		textAt = func(path []string) string { return TextAt(o.Object, path...) }
+	}
+
+	has := fields.Set{}
+	for _, r := range selector.Requirements() {
+		has[r.Field] = textAt(strings.Split(r.Field, "."))
+	}
+
+	return selector.Matches(has), nil
 }

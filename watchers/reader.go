@@ -68,6 +68,8 @@ type Query struct {
 	SampleSize int64
 	// EachNamespace tries the namespaces one by one if listing all at once is forbidden. The read stays forbidden.
 	EachNamespace bool
+
+	detail detail // see [Collector.WithoutFieldSets]
 }
 
 // From is where the rows of a list come from.

@@ -28,7 +28,7 @@ func SecretVersions(ctx context.Context, r watchers.Reader, selection string) (m
 
 	read := r.List(ctx, query, watchers.AsMetadata(func(o *unstructured.Unstructured) {
 		versions[types.NamespacedName{Namespace: o.GetNamespace(), Name: o.GetName()}] = o.GetResourceVersion()
-	}))
+	}).WithoutFieldSets())
 	if read.Level() == coverage.NotCollected { // etcd's keys still have the names
 		read = r.List(ctx, query, watchers.AsMetas(func(m *kinds.Meta) {
 			versions[types.NamespacedName{Namespace: m.Namespace, Name: m.Name}] = m.ResourceVersion

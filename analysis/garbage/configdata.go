@@ -15,14 +15,14 @@ const maxValue = 64 << 10
 // readConfigData finds the names in the values of ConfigMaps, such as ingress-nginx's proxy-set-headers or Airflow's
 // pod template. It is a second pass, because the names of all ConfigMaps have to be known first.
 func (r *reader) readConfigData(ctx context.Context, from watchers.Reader, selection string) error {
-	r.learnNames(r.reading)
+	r.names.add(r.configNames())
 	if len(r.names) == 0 {
 		return nil
 	}
 
 	query := watchers.Query{GVR: r.of.GVR, Namespace: selection}
 
-	return from.List(ctx, query, watchers.AsObjects(r.takeConfigData)).Err
+	return from.List(ctx, query, watchers.AsObjects(r.takeConfigData).WithoutFieldSets()).Err
 }
 
 func (r *reader) takeConfigData(o *unstructured.Unstructured) {

@@ -37,6 +37,19 @@ var configKinds = []string{"configmaps", "secrets", "persistentvolumeclaims"}
 // words is a set of names.
 type words = sets.Set[string]
 
+// nameSets is a union that is not copied for each of the many kinds. Only the kinds of configuration add a set.
+type nameSets []words
+
+func (all *nameSets) add(names words) {
+	if len(names) > 0 {
+		*all = append(*all, names)
+	}
+}
+
+func (all nameSets) Has(name string) bool {
+	return slices.ContainsFunc(all, func(names words) bool { return names.Has(name) })
+}
+
 // references are the names of objects to which something refers. Without a kind, it may be any; without a namespace, in any.
 type references map[kinds.ObjectName]struct{}
 
@@ -55,6 +68,7 @@ func hasReader(kind string, o metav1.Object) bool {
 	if platform.IsSystemNamespace(o.GetNamespace()) {
 		return true
 	}
+	labels, annotations := o.GetLabels(), o.GetAnnotations() // an unstructured object copies them
 	for _, key := range []string{
 		"kubernetes.io/service-account.name", "control-plane.alpha.kubernetes.io/leader", // tokens and locks
 		"sealedsecrets.bitnami.com/sealed-secrets-key",                                               // without it, no sealed Secret can be read
@@ -64,15 +78,15 @@ func hasReader(kind string, o metav1.Object) bool {
 		"replicator.v1.mittwald.de/replicate-to", "replicator.v1.mittwald.de/replicate-to-matching", "kubed.appscode.com/sync",
 		"addonmanager.kubernetes.io/mode", "kots.io/kotsadm", "velero.io/plugin-config",
 	} {
-		if _, is := o.GetLabels()[key]; is {
+		if _, is := labels[key]; is {
 			return true
 		}
-		if _, is := o.GetAnnotations()[key]; is {
+		if _, is := annotations[key]; is {
 			return true
 		}
 	}
-	return o.GetLabels()["owner"] == "helm" || refs.IsPublished(o.GetName()) ||
-		slices.Contains(wellKnownNames, o.GetName()) || o.GetLabels()["app.kubernetes.io/part-of"] == "argocd"
+	return labels["owner"] == "helm" || refs.IsPublished(o.GetName()) ||
+		slices.Contains(wellKnownNames, o.GetName()) || labels["app.kubernetes.io/part-of"] == "argocd"
 }
 
 // ofWorkloads are kinds that name workloads and their labels, but no configuration. Objects of any other kind may refer to it.

@@ -46,6 +46,7 @@ type reading struct {
 	places hashes // "namespace/name" of all ConfigMaps and Secrets
 	owned  []owned
 	config map[string]*config // by ID
+	named  words              // the configuration in this reading, and its namespaces
 
 	activeRefs references
 	endedRefs  references // of pods and Jobs that have ended
@@ -116,6 +117,7 @@ func (s *sweep) look(ctx context.Context, res cluster.Resource) (reading, error)
 		r.narrow = true
 		err = readIn(ctx, s.within)
 	}
+	r.named = r.configNames()
 	return r.reading, err
 }
 
@@ -150,7 +152,7 @@ type reader struct {
 	of     kinds.Resource
 	at     time.Time           // when it began
 	was    map[string]*config  // by ID
-	names  words               // of what others may refer to, and of namespaces
+	names  nameSets            // of what others may refer to, and of namespaces
 	texts  map[string][]string // the names in recent texts
 	known  []hashes            // the objects of all kinds
 	stored []hashes            // see places
@@ -162,7 +164,7 @@ type reader struct {
 func newReader(res cluster.Resource, read readings) *reader {
 	r := &reader{
 		reading: reading{uids: hashes{}, places: hashes{}, config: map[string]*config{}, limits: map[kinds.ObjectName]int{}},
-		kind:    res.FullName(), of: kinds.Discovered(res), at: time.Now(), was: read[res.FullName()].Found.config, names: words{},
+		kind:    res.FullName(), of: kinds.Discovered(res), at: time.Now(), was: read[res.FullName()].Found.config,
 		texts: map[string][]string{},
 	}
 	r.activeRefs = references{}
@@ -177,22 +179,24 @@ func newReader(res cluster.Resource, read readings) *reader {
 		}
 		// Provisioners put the PVC's name into the path or the attributes of its volume, which does not use it.
 		if r.kind != "persistentvolumes" || kind != "persistentvolumeclaims" {
-			r.learnNames(o.Found)
+			r.names.add(o.Found.named)
 		}
 	}
 	r.known = append(r.known, r.uids)
 	return r
 }
 
-// learnNames adds the configuration in a reading to the names that are looked for.
-func (r *reader) learnNames(from reading) {
-	for _, c := range from.config {
-		r.names.Insert(c.Name, c.Namespace)
+// configNames returns the names that are looked for in other objects.
+func (r *reading) configNames() words {
+	names := words{}
+	for _, c := range r.config {
+		names.Insert(c.Name, c.Namespace)
+	}
+	for name := range r.dependents.config {
+		names.Insert(name.Name, name.Namespace)
 	}
 
-	for name := range from.dependents.config {
-		r.names.Insert(name.Name, name.Namespace)
-	}
+	return names
 }
 
 // object takes an object.

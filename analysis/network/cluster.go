@@ -16,7 +16,6 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/analysis/mesh"
 	"fathom/analysis/netpol"
@@ -87,12 +86,11 @@ type cluster struct {
 	services   map[kinds.ObjectName]*service
 	slices     map[kinds.ObjectName][]*slice // by their service
 	configs    map[string]map[string]string  // by the name of the ConfigMap
-	policies   netpol.Policies
-	policyKeys sets.Set[string] // of the labels by which they select pods
-	plugins    netpol.Plugins
-	others     map[string][]kinds.ObjectName // the policies that are not evaluated, by namespace
-	unlisted   []string                      // the resources of other policies than NetworkPolicies that could not be read
-	proxies    map[string]*pod               // of kube-proxy, by node
+	policyIndex
+	plugins  netpol.Plugins
+	others   map[string][]kinds.ObjectName // the policies that are not evaluated, by namespace
+	unlisted []string                      // the resources of other policies than NetworkPolicies that could not be read
+	proxies  map[string]*pod               // of kube-proxy, by node
 
 	proxyAgents map[string]*pod             // of proxyReplacements, by node
 	dnsCaches   []*pod                      // of NodeLocal DNSCache
@@ -119,9 +117,11 @@ func ask(answer func(context.Context, *cluster) scan.Answer, watches ...[]scan.W
 	return scan.Question{Watches: slices.Concat(watches...), Answer: func(ctx context.Context, l scan.Lists) scan.Answer { return answer(ctx, newCluster(lists{Lists: l})) }}
 }
 
-func newCluster(l lists) *cluster {
-	c := &cluster{lists: l, pods: map[string][]*pod{}, namespaces: map[string]*kinds.Kept[corev1.Namespace]{}, nodes: map[string]*kinds.NodeRow{},
-		services: map[kinds.ObjectName]*service{}, slices: map[kinds.ObjectName][]*slice{}, configs: map[string]map[string]string{}, policies: netpol.Policies{},
+func newCluster(l lists) *cluster { return newClusterWith(l, indexPolicies(l)) }
+
+func newClusterWith(l lists, index policyIndex) *cluster {
+	c := &cluster{lists: l, policyIndex: index, pods: map[string][]*pod{}, namespaces: map[string]*kinds.Kept[corev1.Namespace]{}, nodes: map[string]*kinds.NodeRow{},
+		services: map[kinds.ObjectName]*service{}, slices: map[kinds.ObjectName][]*slice{}, configs: map[string]map[string]string{},
 		others: map[string][]kinds.ObjectName{}, proxies: map[string]*pod{}, byName: map[string]map[string]*pod{}, sides: map[sideKey]*netpol.Side{},
 		unreadIn: map[string]func(string) bool{}, policyGaps: map[string]string{}, proxyAgents: map[string]*pod{}}
 	for _, p := range rowsOf[*pod](l, pods) {
@@ -157,21 +157,9 @@ func newCluster(l lists) *cluster {
 		c.configs[m.Name] = m.data
 	}
 
-	c.policyKeys = sets.New[string]()
-	addPolicy := func(p *netpol.Policy) {
-		c.policies.Add(p)
-		c.policyKeys.Insert(p.PodLabelKeys()...)
-	}
-	for _, p := range rowsOf[*policy](l, policies) {
-		addPolicy(p.compiled)
-	}
-
 	var clusterWide []string
-	for resource, kind := range netpol.ClusterWide {
+	for resource := range netpol.ClusterWide {
 		clusterWide = append(clusterWide, resource+"."+netpol.Group)
-		for _, p := range rowsOf[*kinds.Custom[netpol.ClusterPolicy]](l, resource+"."+netpol.Group) {
-			addPolicy(p.Is.Compile(kind, p.Name))
-		}
 	}
 	c.clusterPolicyGap = l.WhyUnread(clusterWide...)
 

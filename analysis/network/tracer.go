@@ -26,6 +26,8 @@ type Tracer struct {
 	mu      sync.Mutex
 	lists   lists
 	current *cluster // nil after a read
+	index   policyIndex
+	indexed int // how many policies it has
 
 	asked          sets.Set[queryKey]
 	allNamespaces  bool
@@ -67,7 +69,11 @@ func (t *Tracer) cluster() *cluster {
 		return t.current
 	}
 
-	c := newCluster(t.lists)
+	if count := countPolicies(t.lists); count != t.indexed || t.index.policyKeys == nil {
+		t.index, t.indexed = indexPolicies(t.lists), count
+	}
+
+	c := newClusterWith(t.lists, t.index)
 	if c.plugins = 0; t.enforcement != nil { // a few pods say nothing of the cluster's plugins
 		c.plugins, c.nodes = t.enforcement.Plugins, t.enforcement.Nodes
 	}

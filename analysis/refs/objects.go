@@ -33,7 +33,7 @@ func Each(ctx context.Context, r watchers.Reader, of kinds.Resource, selection s
 		into = watchers.AsMetadata(take)
 	}
 
-	return r.List(ctx, watchers.Query{GVR: of.GVR, Namespace: selection}, into).Err
+	return r.List(ctx, watchers.Query{GVR: of.GVR, Namespace: selection}, into.WithoutFieldSets()).Err
 }
 
 // MakesPods reports whether an object is of a built-in kind that makes pods from a template, or makes what does.

@@ -67,7 +67,7 @@ func Read(ctx context.Context, reader watchers.Reader, workload *unstructured.Un
 			r.secrets = secrets
 			all = append(all, r)
 		}
-	})).Err
+	}).WithoutFieldSets()).Err
 	if err != nil {
 		return nil, fmt.Errorf("listing %s: %w", in.GVR.Resource, err)
 	}

@@ -26,6 +26,7 @@ import (
 	"fathom/views"
 	"fathom/watchers"
 	"fathom/watchers/stored"
+	"fathom/watchers/thrift"
 )
 
 // flags contains the flags of all commands.
@@ -115,6 +116,9 @@ namespace, sort order, columns and command history are saved per context.`,
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		if cmd.Hidden || cmd.HasParent() && cmd.Parent().Hidden || cmd.Name() == "version" || cmd.Name() == "config" || cmd.Name() == "schema" { // config shows the file, even with a mistake in it
 			return nil
+		}
+		if exitsSoon(cmd) {
+			thrift.ExitsSoon()
 		}
 		if err := f.config.read(cmd); err != nil {
 			return err
@@ -343,4 +347,11 @@ func leftAlone(dir string, errs ...error) string {
 		return ""
 	}
 	return fmt.Sprintf("Files written by a newer fathom will not be updated: %s in %s. Upgrade fathom, or set XDG_STATE_HOME to another directory.", strings.Join(names, ", "), dir)
+}
+
+// exitsSoon reports whether a command reads the cluster once, unlike those that watch it for as long as the user likes.
+func exitsSoon(cmd *cobra.Command) bool {
+	follows, _ := cmd.Flags().GetBool("follow") // only print has the flag
+
+	return !follows && slices.Contains([]string{"print", "audit", "diff", "dump", "forecast"}, cmd.Name())
 }

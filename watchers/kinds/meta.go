@@ -49,8 +49,10 @@ func (m *Meta) SameVersion(o *Meta) bool {
 
 // MetaFrom returns the metadata of an object that was read on its own.
 func MetaFrom(o metav1.Object) Meta {
-	return NewProjector().Meta(&metav1.ObjectMeta{UID: o.GetUID(), Namespace: o.GetNamespace(), Name: o.GetName(), ResourceVersion: o.GetResourceVersion(),
-		CreationTimestamp: o.GetCreationTimestamp(), Labels: o.GetLabels()})
+	return Meta{
+		UID: string(o.GetUID()), Namespace: o.GetNamespace(), Name: o.GetName(), ResourceVersion: o.GetResourceVersion(),
+		Created: o.GetCreationTimestamp().Time, Labels: Labels(appendLabels(nil, o.GetLabels())),
+	}
 }
 
 // GetNamespace returns the namespace, or "" for cluster-scoped objects.

@@ -139,21 +139,25 @@ func (p *Projector) labels(set map[string]string) Labels {
 	if len(set) == 0 {
 		return ""
 	}
+	var buf [512]byte
+	return Labels(p.shareBytes(appendLabels(buf[:0], set)))
+}
+
+// appendLabels appends a set in the form of [Labels].
+func appendLabels(b []byte, set map[string]string) []byte {
 	var room [16]string
 	keys := room[:0]
 	for k := range set {
 		keys = append(keys, k)
 	}
 	slices.Sort(keys)
-	var buf [512]byte
-	b := buf[:0]
 	for i, k := range keys {
 		if i > 0 {
 			b = append(b, ',')
 		}
 		b = append(append(append(b, k...), '='), set[k]...)
 	}
-	return Labels(p.shareBytes(b))
+	return b
 }
 
 // names joins n names; of returns the i-th.

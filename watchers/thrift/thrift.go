@@ -123,6 +123,8 @@ const (
 // target returns the collector's target. The caller holds the lock.
 func (t *Keeper) target(live uint64) int {
 	switch {
+	case isBrief.Load():
+		return whileBrief(live)
 	case t.listing && (live < smallHeap || time.Since(t.began) >= longList):
 		return whileListing(live)
 	case t.changing:
@@ -162,7 +164,7 @@ func (t *Keeper) Tidy() {
 
 	gone, calmed := t.rows.Load() >= thriftRows, t.calmed()
 	switch {
-	case time.Since(t.last) < thriftPause:
+	case isBrief.Load(), time.Since(t.last) < thriftPause:
 		return
 	case gone:
 		t.again = time.Now().Add(thriftAgain)

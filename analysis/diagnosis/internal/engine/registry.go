@@ -3,6 +3,7 @@ package engine
 import (
 	"reflect"
 	"slices"
+	"sync"
 
 	"k8s.io/client-go/kubernetes/scheme"
 
@@ -77,6 +78,18 @@ func planFor(resources ...kinds.Resource) (all rules.Inputs) {
 
 // Judged reports whether the objects of a resource can have a verdict other than that their deletion hangs.
 func Judged(of kinds.Resource) bool {
+	known, ok := judgedKinds.Load(of)
+	if !ok {
+		known, _ = judgedKinds.LoadOrStore(of, isJudged(of))
+	}
+
+	return known.(bool)
+}
+
+// judgedKinds has the answers of [Judged], which is asked for each row.
+var judgedKinds sync.Map
+
+func isJudged(of kinds.Resource) bool {
 	if slices.Contains(rules.NeverScanned, of.GVR.GroupResource().String()) {
 		return kinds.Of(of.GVR) != nil && of.GVR != kinds.Events() && of.GVR != kinds.EndpointSlices()
 	}

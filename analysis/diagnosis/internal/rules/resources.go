@@ -86,6 +86,11 @@ var NeverScanned = []string{"pods", "nodes", "namespaces", "events", "events.eve
 // FewNamespaces is in how many namespaces each kind is read for somebody who may not read all at once.
 const FewNamespaces = 5
 
+// ListObjects keeps the field sets of managedFields only for Services, where they date the selector.
 func (s *Facts) ListObjects(ctx context.Context, of kinds.Resource, take func(*unstructured.Unstructured)) coverage.Read {
-	return s.List(ctx, of, watchers.AsObjects(take))
+	if of.GVR == kinds.Services() {
+		return s.List(ctx, of, watchers.AsObjects(take))
+	}
+
+	return s.List(ctx, of, watchers.AsObjects(take).WithoutFieldSets())
 }
