@@ -59,20 +59,34 @@ func Read(ctx context.Context, reader watchers.Reader, workload *unstructured.Un
 	own, _, _ := unstructured.NestedStringMap(workload.Object, "spec", "selector", "matchLabels") // there may be none; the owner decides
 	query := watchers.Query{GVR: in.GVR, Namespace: in.Namespace, Labels: labels.Set(own).String()}
 
-	secrets := &mask.Masker{} // a revision inherits the cause of the one before, which may have had another password
+	var objects []*unstructured.Unstructured
 	err = reader.List(ctx, query, watchers.AsObjects(func(o *unstructured.Unstructured) {
 		if r := RevisionIn(in.Kind, o); r.Template != nil && metav1.IsControlledBy(o, workload) {
 			mask.Learn(ctx, o.Object) // a log may repeat an earlier password
-			secrets.Learn(o.Object)
-			r.secrets = secrets
+			objects = append(objects, o)
 			all = append(all, r)
 		}
 	}).WithoutFieldSets()).Err
 	if err != nil {
 		return nil, fmt.Errorf("listing %s: %w", in.GVR.Resource, err)
 	}
+	shareSecrets(all, objects)
 	slices.SortFunc(all, byNumber)
 	return all, nil
+}
+
+// shareSecrets masks each cause with the secrets of all revisions. One inherits the cause of the one before, which may have
+// had another password.
+func shareSecrets(all []Revision, objects []*unstructured.Unstructured) {
+	if !slices.ContainsFunc(all, func(r Revision) bool { return r.Annotations[changes.Cause] != "" }) {
+		return
+	}
+
+	secrets := &mask.Masker{}
+	for i, o := range objects {
+		secrets.Learn(o.Object)
+		all[i].secrets = secrets
+	}
 }
 
 // RevisionIn returns the revision that a ReplicaSet or a ControllerRevision keeps. Its Template is nil if there is none.

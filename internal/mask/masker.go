@@ -42,7 +42,21 @@ func Knowing(objects ...map[string]any) *Masker {
 // It leaves out a value that is also a name. With the password "postgres", masks would replace the names of the database
 // and its host, which hides the cause of a fault and tells the password.
 func (m *Masker) Learn(object map[string]any) {
-	m.learnFrom(maskTree(cloned(object), Options{Typed: true}, nil))
+	m.learnFrom(maskTree(cloned(withoutManagedFields(object)), Options{Typed: true}, nil))
+}
+
+// withoutManagedFields drops what is often half of an object, and has no value of it. The object is not changed.
+func withoutManagedFields(object map[string]any) map[string]any {
+	meta, _ := object["metadata"].(map[string]any)
+	if meta["managedFields"] == nil {
+		return object
+	}
+
+	object, meta = maps.Clone(object), maps.Clone(meta)
+	delete(meta, "managedFields")
+	object["metadata"] = meta
+
+	return object
 }
 
 // learnFrom takes the results of maskTree.

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"errors"
 	"maps"
+	"slices"
 	"sync"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -25,6 +26,19 @@ func Drop(fields ...protowire.Number) Cut {
 	c := Cut{}
 	for _, f := range fields {
 		c[f] = nil
+	}
+	return c
+}
+
+// Only returns a cut that removes all fields but these, also those that newer servers add.
+func Only(fields ...protowire.Number) Cut {
+	const highest = 99 // a PodSpec, the largest message, has about 45 fields
+
+	c := Cut{}
+	for f := protowire.Number(1); f <= highest; f++ {
+		if !slices.Contains(fields, f) {
+			c[f] = nil
+		}
 	}
 	return c
 }

@@ -63,6 +63,13 @@ func declare[O any, P interface {
 func (k *Kind) Decode(p *Projector, obj []byte) (feed.Row, error) {
 	row, err := k.decodeCut(p, obj)
 
+	// A message may repeat a secret of the pod template, which the cut has removed.
+	if workload, ok := row.(*WorkloadRow); ok && workload.Problem != "" {
+		withTemplate := *k
+		withTemplate.Cut = k.Cut.Keeping(encoded.Spec)
+		return withTemplate.decodeCut(p, obj)
+	}
+
 	pod, isPod := row.(*PodRow)
 	if !isPod || k != podKind {
 		return row, err
@@ -103,7 +110,12 @@ func CutFor(r Resource) encoded.Cut {
 	if r.GVR == Pods() {
 		return cutToUses
 	}
-	return encoded.Cut{encoded.Metadata: encoded.Drop(17)} // managedFields
+
+	cut := encoded.Cut{encoded.Metadata: encoded.Drop(17)} // managedFields
+	if template, ok := templateFields[r.GVR.GroupResource()]; ok {
+		cut[encoded.Spec] = encoded.Cut{template: {encoded.Spec: cutToUses[encoded.Spec]}}
+	}
+	return cut
 }
 
 // empty returns a new object of a built-in kind.

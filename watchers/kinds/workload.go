@@ -4,6 +4,7 @@ import (
 	"math"
 	"time"
 
+	"google.golang.org/protobuf/encoding/protowire"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -21,9 +22,24 @@ var (
 	daemonSetKind   = declare(workloadOf("daemonsets", "DaemonSet"), (*Projector).daemonSet)
 )
 
+// templateFields has the number of the pod template in each kind's spec.
+var templateFields = map[schema.GroupResource]protowire.Number{
+	appsv1.Resource("deployments"): 3, appsv1.Resource("replicasets"): 3, appsv1.Resource("statefulsets"): 3, appsv1.Resource("daemonsets"): 2,
+}
+
 func workloadOf(resource, name string) Kind {
-	return Kind{Resource: Resource{GVR: appsv1.SchemeGroupVersion.WithResource(resource), Kind: name, Namespaced: true},
-		Cut: encoded.Cut{encoded.Metadata: encoded.Drop(2, 4, 12).Into(17, encoded.Drop(1, 2, 3, 6, 7, 8))}} // as [encoded.CutMeta], but with the times of managedFields
+	const containers, image, labels = 2, 2, 11
+
+	gvr := appsv1.SchemeGroupVersion.WithResource(resource)
+	template := encoded.Cut{
+		encoded.Metadata: encoded.Only(labels),
+		encoded.Spec:     encoded.Only().Into(containers, encoded.Only(image)),
+	}
+
+	return Kind{Resource: Resource{GVR: gvr, Kind: name, Namespaced: true}, Cut: encoded.Cut{
+		encoded.Metadata: encoded.Drop(2, 4, 12).Into(17, encoded.Drop(1, 2, 3, 6, 7, 8)), // as [encoded.CutMeta], but with the times of managedFields
+		encoded.Spec:     {templateFields[gvr.GroupResource()]: template},
+	}}
 }
 
 // Deployments returns a resource of WorkloadRow.

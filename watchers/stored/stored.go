@@ -236,9 +236,10 @@ func (o *Origin) listStored(ctx context.Context, opt watchers.ListOptions) (page
 	}
 	s.limit = opt.Limit
 	last := ""
+	var unused []byte // of an object that was not selected
 	got, err := o.each(ctx, s, func(kv keyValue) error {
 		last = kv.key
-		obj, err := o.object(nil, r, opt.GVR.Version, kv)
+		obj, err := o.object(unused[:0], r, opt.GVR.Version, kv)
 		if _, sealed := errors.AsType[*EncryptedError](err); s.keysOnly || sealed && byName {
 			obj, err = r.named(kv), nil
 		}
@@ -246,8 +247,9 @@ func (o *Origin) listStored(ctx context.Context, opt watchers.ListOptions) (page
 			return err
 		}
 		ok, err := selected(obj)
+		unused = obj
 		if ok {
-			page.Items = append(page.Items, obj)
+			page.Items, unused = append(page.Items, obj), nil
 		}
 		return err
 	})
