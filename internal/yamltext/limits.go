@@ -16,12 +16,9 @@ const (
 	valueBytes = 16
 )
 
-// check refuses a YAML document that is past a limit, or of which kubectl's reader would drop a part. The document is at
+// check refuses a YAML document whose aliases pass the limit, or of which kubectl's reader would drop a part. The document is at
 // line, and its value at begins.
 func (r *reader) check(doc []byte, line int) (begins int, err error) {
-	if err := checkValues(doc, line); err != nil {
-		return 0, err
-	}
 	dec := yaml.NewDecoder(bytes.NewReader(doc)) // a Node does not expand aliases
 	var first, second yaml.Node
 	if dec.Decode(&first) != nil || len(first.Content) == 0 { // what is a mistake is for kubectl's reader to say
@@ -54,7 +51,7 @@ func (r *reader) expand(n *yaml.Node, anchors map[*yaml.Node]int) int {
 }
 
 func checkValues(doc []byte, line int) error {
-	if Values(doc) > MaxValues {
+	if len(doc) >= MaxValues && Values(doc) > MaxValues { // a value takes at least a byte
 		return &Error{line, "the document exceeds the limit of 400,000 keys and values: split it"}
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
@@ -37,7 +38,7 @@ func (e *Error) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e.Rea
 // It takes the steps of apimachinery's YAMLOrJSONDecoder one by one, because that knows no lines and has no limits.
 func Documents(text []byte) iter.Seq2[Document, error] {
 	return func(yield func(Document, error) bool) {
-		text, _, err := transform.Bytes(unicode.BOMOverride(unicode.UTF8.NewDecoder()), text)
+		text, err := asUTF8(text)
 		if err != nil {
 			yield(Document{}, &Error{1, err.Error()})
 			return
@@ -54,6 +55,15 @@ func Documents(text []byte) iter.Seq2[Document, error] {
 			}
 		}
 	}
+}
+
+func asUTF8(text []byte) ([]byte, error) {
+	if utf8.Valid(text) && !bytes.HasPrefix(text, []byte("\ufeff")) {
+		return text, nil
+	}
+
+	text, _, err := transform.Bytes(unicode.BOMOverride(unicode.UTF8.NewDecoder()), text)
+	return text, err
 }
 
 type reader struct {
@@ -104,11 +114,25 @@ func (r *reader) next() (Document, error) {
 
 var beginsAsJSON = regexp.MustCompile(`^\{\s*"`)
 
-func (r *reader) nextYAML() (Document, error) {
-	rest := bytes.NewReader(r.text[r.at:])
+var separator = []byte("---")
+
+// cutDocument returns the first document of a text, with LF at the end of each line, and how many bytes it has read.
+func cutDocument(text []byte) (doc []byte, read int, err error) {
+	isOnlyDocument := !bytes.HasPrefix(text, separator) && !bytes.Contains(text, []byte("\n---"))
+	if isOnlyDocument && bytes.HasSuffix(text, []byte("\n")) && !bytes.ContainsRune(text, '\r') {
+		return text, len(text), nil // the reader would only copy it, line by line
+	}
+
+	rest := bytes.NewReader(text)
 	buffered := bufio.NewReaderSize(rest, 256)
-	doc, err := utilyaml.NewYAMLReader(buffered).Read()
-	line := r.skip(len(r.text) - r.at - rest.Len() - buffered.Buffered())
+	doc, err = utilyaml.NewYAMLReader(buffered).Read()
+
+	return doc, len(text) - rest.Len() - buffered.Buffered(), err
+}
+
+func (r *reader) nextYAML() (Document, error) {
+	doc, read, err := cutDocument(r.text[r.at:])
+	line := r.skip(read)
 	switch {
 	case errors.Is(err, io.EOF):
 		return Document{}, nil
@@ -117,6 +141,12 @@ func (r *reader) nextYAML() (Document, error) {
 			r.line--
 		}
 		return Document{}, &Error{r.line, "only a comment may follow --- on the same line"}
+	}
+	if err := checkValues(doc, line); err != nil {
+		return Document{}, err
+	}
+	if data, ok := convertOrdinary(doc); ok {
+		return Document{line + linesBeforeValue(doc), data}, nil
 	}
 	begins, err := r.check(doc, line)
 	if err != nil {
