@@ -43,9 +43,11 @@ var (
 const maxRequestBytes = 3 << 20
 
 func (l *loader) indexItems() error {
+	var sets fieldSets
+
 	for batch := range l.queue {
 		for _, it := range batch.items {
-			if err := l.indexItem(it); err != nil {
+			if err := l.indexItem(it, &sets); err != nil {
 				return err
 			}
 		}
@@ -55,8 +57,8 @@ func (l *loader) indexItems() error {
 	return nil
 }
 
-func (l *loader) indexItem(it item) error {
-	text, err := it.compactJSON()
+func (l *loader) indexItem(it item, sets *fieldSets) error {
+	text, err := it.compactJSON(sets)
 
 	if hidden := []byte(`"uid":"` + mask.Hidden + `"`); it.of.place.format != Fathom && bytes.Contains(text, hidden) {
 		text = bytes.ReplaceAll(text, hidden, []byte(`"uid":""`)) // or all such objects would be one
@@ -98,9 +100,9 @@ func (l *loader) indexItem(it item) error {
 	return err
 }
 
-func (it item) compactJSON() ([]byte, error) {
+func (it item) compactJSON(sets *fieldSets) ([]byte, error) {
 	if it.line > 0 {
-		return yamlToJSON(it.text, it.line)
+		return sets.yamlToJSON(it.text, it.line)
 	}
 	if it.of.place.format == Fathom { // it is compact already
 		return it.text, nil
