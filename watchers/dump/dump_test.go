@@ -100,7 +100,7 @@ func TestTruncatedArchivesAreRefused(t *testing.T) {
 func TestLimits(t *testing.T) {
 	pod := txtar.File{Name: "pod.json", Data: []byte(onePod)}
 	o := testOptions()
-	o.limits = &limits{bytes: 1 << 20, freeBytes: 1 << 20, files: 3, depth: 2, objects: 4, objectSize: 100 << 10}
+	o.limits = &limits{bytes: 1 << 20, freeBytes: 1 << 20, files: 3, depth: 2, objects: 4, objectSize: 100 << 10, foreignBytes: 1 << 20}
 
 	for want, files := range map[string][]txtar.File{
 		"exceeds the limit of 3 files":             {pod, pod, pod, pod},

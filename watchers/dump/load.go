@@ -211,8 +211,9 @@ func (l *loader) readObjects(ctx context.Context, f file, at place) error {
 
 	switch {
 	case f.alone, hasObjectExtension(f.name), beginsAsDump.Match(head):
-		l.documents.Reset(&withoutLogs{loader: l, text: f.Reader})
-		s := &splitter{loader: l, file: f.name, place: at}
+		search := &objectSearch{text: &withoutLogs{loader: l, text: f.Reader}, limits: l.options.limits}
+		l.documents.Reset(search)
+		s := &splitter{loader: l, file: f.name, place: at, search: search}
 		return s.splitFile(ctx, &textReader{buffer: l.documents, line: 1})
 	case l.mayBeCollectorLog(f):
 		return l.readLog(f, at)

@@ -22,14 +22,15 @@ const errTruncated = syntaxError("the file is truncated")
 // splitter cuts one file into items without holding a whole list in memory.
 type splitter struct {
 	*loader
-	file  string
-	place place
-	open  *list // nil between documents
+	file   string
+	place  place
+	search *objectSearch
+	open   *list // nil between documents
 }
 
 // splitFile returns only errors that end the whole dump.
 func (s *splitter) splitFile(ctx context.Context, text *textReader) error {
-	skippedProse, err := text.skipToDocument()
+	skippedProse, err := text.skipToDocument(s.search)
 
 	switch {
 	case err == io.EOF && skippedProse && hasObjectExtension(s.file):
@@ -45,7 +46,7 @@ func (s *splitter) splitFile(ctx context.Context, text *textReader) error {
 		}
 
 		if err = split(ctx, text); err == nil {
-			_, err = text.skipToDocument()
+			_, err = text.skipToDocument(s.search)
 		}
 	}
 
@@ -75,6 +76,7 @@ func (s *splitter) current() *list {
 }
 
 func (s *splitter) emit(ctx context.Context, text []byte, line int) error {
+	s.search.noteItem(text, line > 0)
 	return s.enqueue(ctx, item{of: s.current(), text: text, line: line})
 }
 

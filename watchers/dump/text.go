@@ -88,7 +88,7 @@ func (t *textReader) readLine(reused []byte, limit int) []byte {
 func (t *textReader) skipLine() { t.readLine(nil, 0) }
 
 // skipToDocument returns io.EOF if no document follows. It reports whether it has skipped text that it does not know.
-func (t *textReader) skipToDocument() (skippedProse bool, _ error) {
+func (t *textReader) skipToDocument(search *objectSearch) (skippedProse bool, _ error) {
 	for {
 		t.skip(len(controlCodes.Find(t.peek())))
 
@@ -108,6 +108,7 @@ func (t *textReader) skipToDocument() (skippedProse bool, _ error) {
 		}
 
 		t.skipLine()
+		search.noteSkippedLine()
 	}
 }
 

@@ -2,6 +2,7 @@ package dump
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -25,9 +26,16 @@ type limits struct {
 	depth      int // of directories
 	objects    int
 	objectSize int
+
+	// A file is given up after so much text without an object.
+	foreignBytes int64 // more than objectSize
+	foreignLines int   // outside of documents
 }
 
-var defaultLimits = limits{bytes: 100 << 30, freeBytes: 1 << 30, ratio: 500, files: 1_000_000, depth: 64, objects: 5_000_000, objectSize: 32 << 20}
+var defaultLimits = limits{
+	bytes: 100 << 30, freeBytes: 1 << 30, ratio: 500, files: 1_000_000, depth: 64, objects: 5_000_000, objectSize: 32 << 20,
+	foreignBytes: 64 << 20, foreignLines: 100_000,
+}
 
 func exceeds(limit string) error {
 	return fmt.Errorf("the dump exceeds the limit of %s: open a subdirectory or a single file", limit)
@@ -67,15 +75,40 @@ func (l *loader) walk(ctx context.Context, name string) error {
 	}
 }
 
-// walkStream copies a pipe to a file first, since a zip needs random access.
-func (l *loader) walkStream(ctx context.Context, stream io.Reader) error {
+// walkStream reads a text as it comes. It copies an archive to a file first, since that may need random access or a second pass.
+func (l *loader) walkStream(ctx context.Context, input io.Reader) error {
+	limited := &io.LimitedReader{R: input, N: l.options.limits.bytes + 1}
+	stream := bufio.NewReaderSize(limited, 64<<10)
+
+	head, err := stream.Peek(stream.Size())
+	switch {
+	case err != nil && err != io.EOF:
+		return err
+	case l.isSnapshot(head):
+		return ErrSnapshot
+	case archive.Detect(bytes.NewReader(head)) != "":
+		return l.walkCopy(ctx, stream)
+	}
+
+	err = l.readFile(ctx, file{name: "stdin", alone: true, Reader: stream})
+	if limited.N == 0 {
+		return exceeds(figure.Bytes(l.options.limits.bytes))
+	}
+	return err
+}
+
+func (l *loader) isSnapshot(head []byte) bool {
+	return l.options.IsSnapshot != nil && l.options.IsSnapshot(head)
+}
+
+func (l *loader) walkCopy(ctx context.Context, stream io.Reader) error {
 	copied, err := newUnnamedFile(l.options.WorkDir)
 	if err != nil {
 		return err
 	}
 	defer copied.Close()
 
-	size, err := io.Copy(copied, io.LimitReader(stream, l.options.limits.bytes+1))
+	size, err := io.Copy(copied, stream)
 	if err != nil {
 		return workDirError(err)
 	}
@@ -122,7 +155,7 @@ func (l *loader) walkArchive(ctx context.Context, input io.ReaderAt, size int64,
 
 	walker.Visit = func(entry archive.File) error {
 		head, _ := entry.Peek(entry.Size()) // the next read repeats an error
-		if l.options.IsSnapshot != nil && l.options.IsSnapshot(head) {
+		if l.isSnapshot(head) {
 			return ErrSnapshot
 		}
 
