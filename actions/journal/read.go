@@ -10,6 +10,7 @@ import (
 	"slices"
 	"syscall"
 
+	"fathom/internal/figure"
 	"fathom/internal/private"
 )
 
@@ -71,7 +72,12 @@ func (j *Journal) Backward(ctx context.Context, more func(Line) bool) error {
 	}
 	defer f.Close()
 	room := make([]byte, min(end, maxLine))
+	size, lines, hasRecord := end, 0, false
 	for end > 0 {
+		if !hasRecord && isForeign(size-end, lines) {
+			return fmt.Errorf("the last %s of the journal %s contain no record. "+
+				"Move the file aside and inspect it; fathom will start a new journal", figure.Bytes(size-end), j.path)
+		}
 		from := max(0, end-maxLine)
 		buf := room[:end-from]
 		if _, err = f.ReadAt(buf, from); err == nil {
@@ -87,6 +93,10 @@ func (j *Journal) Backward(ctx context.Context, more func(Line) bool) error {
 		for _, line := range slices.Backward(bytes.Split(bytes.TrimSuffix(buf, []byte("\n")), []byte("\n"))) {
 			if err := checkFormat(j.path, line); err != nil {
 				return err
+			}
+			lines++
+			if !hasRecord {
+				_, hasRecord = Line(line).Event()
 			}
 			if !more(line) {
 				return nil

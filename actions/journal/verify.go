@@ -14,6 +14,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"fathom/internal/figure"
 )
 
 // Report is the result of [Verify]. Texts from records are untrusted.
@@ -55,8 +57,19 @@ type Region struct{ Offset, Bytes int64 }
 // maxLine is the maximum length of a line, in bytes. Longer lines count as damage.
 const maxLine = tailSize
 
+// A file is searched so far for its first record. A crash leaves less than one line that is not a record.
+const (
+	maxForeignBytes = 16 * maxLine
+	maxForeignLines = 100_000
+)
+
+func isForeign(bytes int64, lines int) bool {
+	return bytes >= maxForeignBytes || lines >= maxForeignLines
+}
+
 // Verify reads a whole journal, and checks the format, the hashes, the order, and that every damaged byte is accounted
-// for. It changes nothing. It only returns an error if reading fails; problems with the content are in the report.
+// for. It changes nothing. It only returns an error if reading fails or a large file is no journal; problems with the
+// content are in the report.
 func Verify(ctx context.Context, path string) (Report, error) {
 	return VerifyWithProgress(ctx, path, func(int64, int64) {})
 }
@@ -84,6 +97,10 @@ func VerifyWithProgress(ctx context.Context, path string, progress func(done, to
 		}
 		if err != nil {
 			return Report{}, fmt.Errorf("cannot verify the journal: %w", err)
+		}
+		if v.report.Records == 0 && isForeign(v.offset, v.lines) {
+			return Report{}, fmt.Errorf("%s is not a journal: its first %s contain no record; "+
+				"name a journal.jsonl or a file of --request-log", path, figure.Bytes(v.offset))
 		}
 		progress(v.offset, size)
 	}

@@ -42,6 +42,9 @@ func (b *batch) fill(r *reader) (more bool) {
 		b.text = append(b.text, bytes.TrimSpace(line)...)
 
 		next := record{line: b.text[start:], err: err}
+		if !r.search.found { // the next line must not be read without knowing that
+			r.search.found = b.decode(next.line, &next.event)
+		}
 		b.records, more = append(b.records, next), !next.isLast()
 	}
 

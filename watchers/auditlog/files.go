@@ -129,6 +129,7 @@ var otherFormats = []struct {
 	sign *regexp.Regexp
 	is   string
 }{
+	{regexp.MustCompile(`^\x00{16}`), `begins with NUL bytes; if an audit log follows them, remove them: tr -d '\0'`},
 	{regexp.MustCompile(`^(?s).{0,3}\x00.\x00.\x00`), "is UTF-16; convert it: iconv -f UTF-16 -t UTF-8"},
 	{regexp.MustCompile(`protoPayload`), "is a Google Cloud Logging export, which has no Kubernetes Events; " +
 		"convert it with the jq program in docs/reference/apiserver.md"},

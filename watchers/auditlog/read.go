@@ -15,6 +15,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"fathom/internal/archive"
 	"fathom/watchers/podlogs"
 )
@@ -22,8 +24,9 @@ import (
 const (
 	// longestLine has room for a request and a response of the API server's limit, 3 MiB each.
 	longestLine = 8 << 20
-	// mostForeignLines is how far a file is searched for its first event.
+	// mostForeignLines and mostForeignBytes are how far a file is searched for its first event.
 	mostForeignLines = 5000
+	mostForeignBytes = 64 << 20
 	mostExpansion    = 1000
 )
 
@@ -38,7 +41,8 @@ type reader struct {
 	batches  [batchesAhead]batch
 	visit    func(*Event)
 	coverage Coverage
-	policy   error // names a policy among the files
+	policy   error       // names a policy among the files
+	search   eventSearch // the current file
 	lines    *bufio.Reader
 
 	read, size int64
@@ -96,7 +100,8 @@ func (r *reader) note(problem error) {
 // openFile reports its progress.
 type openFile struct {
 	*os.File
-	size   int64
+	start  int64 // after the hole that logrotate's copytruncate leaves
+	size   int64 // from there
 	reader *reader
 }
 
@@ -116,12 +121,18 @@ func (r *reader) open(name string) (*openFile, error) {
 		return nil, cmp.Or(err, file.Close())
 	}
 
-	r.size += info.Size()
-	return &openFile{file, info.Size(), r}, nil
+	start, err := file.Seek(0, unix.SEEK_DATA)
+	if err != nil || start >= info.Size() { // it had no data, or the file system does not know
+		start = 0
+	}
+
+	opened := &openFile{File: file, start: start, size: info.Size() - start, reader: r}
+	r.size += opened.size
+	return opened, nil
 }
 
 func (f *openFile) ReadAt(p []byte, offset int64) (int, error) {
-	n, err := f.File.ReadAt(p, offset)
+	n, err := f.File.ReadAt(p, f.start+offset)
 
 	r := f.reader
 	r.read += int64(n)
@@ -133,7 +144,28 @@ func (f *openFile) ReadAt(p []byte, offset int64) (int, error) {
 	return n, err
 }
 
-var errOverlong = errors.New("the line is too long")
+var (
+	errOverlong = errors.New("the line is too long")
+	errNoEvent  = errors.New("no event so far")
+)
+
+// eventSearch reads a file, and fails with errNoEvent if its first event comes too late.
+type eventSearch struct {
+	file  io.Reader
+	read  int64
+	found bool
+}
+
+func (s *eventSearch) Read(p []byte) (int, error) {
+	if !s.found && s.read >= mostForeignBytes {
+		return 0, errNoEvent
+	}
+
+	n, err := s.file.Read(p)
+	s.read += int64(n)
+
+	return n, err
+}
 
 // nextLine returns a line that is valid until the next call.
 func (r *reader) nextLine() ([]byte, error) {
@@ -194,7 +226,8 @@ func (r *reader) readFile(ctx context.Context, name string, file archive.File) e
 		name = entry + " in " + name
 	}
 
-	r.lines.Reset(file)
+	r.search = eventSearch{file: file}
+	r.lines.Reset(&r.search)
 	head, _ := r.lines.Peek(64 << 10)
 	head = slices.Clone(head)
 
@@ -240,11 +273,11 @@ func (r *reader) readFile(ctx context.Context, name string, file archive.File) e
 	case !found.from.IsZero():
 		r.earlier.add(found, hashes)
 		r.coverage.spans = append(r.coverage.spans, found)
-	case found.torn+found.overlong > 0:
+	case found.torn+found.overlong > 0, lines >= mostForeignLines, failure == errNoEvent:
 		r.note(whyNoEvents(name, head))
 	}
 
-	if failure == io.EOF {
+	if failure == io.EOF || failure == errNoEvent {
 		return nil
 	}
 	return failure
