@@ -56,13 +56,25 @@ type boundedRules struct {
 }
 
 func (r boundedRules) Load() (*clientcmdapi.Config, error) {
-	for _, file := range r.GetLoadingPrecedence() {
-		if info, err := os.Stat(file); err == nil && info.Size() > maxKubeconfig {
-			return nil, fmt.Errorf("%s exceeds the limit of %s", file, figure.Bytes(maxKubeconfig))
-		}
+	if err := checkSizes(maxKubeconfig, r.GetLoadingPrecedence()...); err != nil {
+		return nil, err
 	}
 
 	return r.ClientConfigLoadingRules.Load()
+}
+
+// maxPEM is far more than a bundle of all public CAs, in bytes.
+const maxPEM = 16 << 20
+
+// checkSizes refuses a file that is too large. It leaves a missing one to its reader.
+func checkSizes(limit int64, files ...string) error {
+	for _, file := range files {
+		if info, err := os.Stat(file); err == nil && info.Size() > limit {
+			return fmt.Errorf("%s exceeds the limit of %s", file, figure.Bytes(limit))
+		}
+	}
+
+	return nil
 }
 
 // parseUserExtra groups KEY=VALUE pairs by key. Like kubectl, it ignores an entry without "=".

@@ -261,6 +261,9 @@ func bare(server string) string {
 // clientCertificate reads the CA and the client certificate, to report problems with the files before anything is sent.
 func clientCertificate(cfg *rest.Config) (ClientCertificate, error) {
 	out := ClientCertificate{Use: "client certificate for the API server", Source: cfg.CertFile}
+	if err := checkSizes(maxPEM, cfg.CAFile, cfg.CertFile, cfg.KeyFile); err != nil {
+		return out, fmt.Errorf("not a PEM certificate or key: %w", err)
+	}
 	cfg = rest.CopyConfig(cfg)
 	cfg.AuthProvider = nil // package credentials stands in for it
 	if _, err := rest.TLSConfigFor(cfg); err != nil {

@@ -55,6 +55,9 @@ func etcdTLS(f *discover.Found) (*tls.Config, *x509.Certificate, error) {
 		}
 		return nil, nil, nil
 	}
+	if err := checkSizes(maxPEM, f.CACert, f.Cert, f.Key); err != nil {
+		return nil, nil, fmt.Errorf("not a PEM certificate or key for etcd: %w", err)
+	}
 	cfg := &tls.Config{MinVersion: tls.VersionTLS12}
 	if f.CACert != "" {
 		pem, err := os.ReadFile(f.CACert)
