@@ -4,7 +4,6 @@ package helm
 
 import (
 	"bytes"
-	"compress/gzip"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -15,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/klauspost/compress/gzip"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
@@ -22,7 +22,6 @@ import (
 	"fathom/internal/mask"
 	"fathom/internal/yamltext"
 	"fathom/watchers"
-	"fathom/watchers/kinds"
 )
 
 // ManifestStart begins a manifest, and is followed by its kind and name.
@@ -69,26 +68,65 @@ func items(text string) int { return strings.Count(text, "\n") + strings.Count(t
 
 // Decode decodes what Helm stores in an object: JSON, compressed, in base64. In a Secret, Kubernetes adds base64 again.
 func Decode(o *unstructured.Unstructured) (*Release, error) {
-	release, err := decode(o)
-	if err != nil && !errors.Is(err, errTooLarge) && mask.Redacted(watchers.TextAt(o.Object, "data", "release")) {
+	var release *Release
+
+	payload, err := payloadOf(o)
+	if err == nil {
+		release, err = payload.decode()
+	}
+	if err != nil && !errors.Is(err, errTooLarge) && isRedacted(o) {
 		return nil, errRedacted
 	}
 
 	return release, err
 }
 
-func decode(o *unstructured.Unstructured) (*Release, error) {
-	raw, err := base64.StdEncoding.DecodeString(watchers.TextAt(o.Object, "data", "release"))
-	if err == nil && o.GetKind() != ConfigMaps.Kind {
-		raw, err = base64.StdEncoding.DecodeString(string(raw))
+func isRedacted(o *unstructured.Unstructured) bool {
+	return mask.Redacted(watchers.TextAt(o.Object, "data", payloadKey))
+}
+
+// Payload is the record of a revision as Helm has encoded it.
+type Payload []byte
+
+const payloadKey = "release"
+
+func payloadOf(o *unstructured.Unstructured) (Payload, error) {
+	text := watchers.TextAt(o.Object, "data", payloadKey)
+	if o.GetKind() == ConfigMaps.Kind {
+		return Payload(text), nil
 	}
+
+	payload, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
 		return nil, fmt.Errorf("cannot decode: %w", err)
 	}
-	if zipped, err := gzip.NewReader(bytes.NewReader(raw)); err == nil { // old releases are not compressed
-		if raw, err = io.ReadAll(io.LimitReader(zipped, maxRelease)); err != nil {
-			return nil, fmt.Errorf("cannot decompress: %w", err)
-		}
+
+	return payload, nil
+}
+
+// open returns the JSON, which is only decompressed as far as it is read.
+func (p Payload) open() (io.Reader, error) {
+	raw, err := base64.StdEncoding.AppendDecode(nil, p)
+	if err != nil {
+		return nil, fmt.Errorf("cannot decode: %w", err)
+	}
+
+	zipped, err := gzip.NewReader(bytes.NewReader(raw))
+	if err != nil { // old releases are not compressed
+		return bytes.NewReader(raw), nil
+	}
+
+	return io.LimitReader(zipped, maxRelease), nil
+}
+
+func (p Payload) decode() (*Release, error) {
+	text, err := p.open()
+	if err != nil {
+		return nil, err
+	}
+	raw, err := io.ReadAll(text)
+	if err != nil {
+		return nil, fmt.Errorf("cannot decompress: %w", err)
 	}
 	if len(raw) == maxRelease || bytes.Count(raw, []byte(",")) > maxReleaseItems {
 		return nil, errTooLarge
@@ -217,34 +255,6 @@ func templateOf(manifest string) string {
 		return ""
 	}
 	return "; source: " + path
-}
-
-// Summary is what only the Secret of a revision says: what it was made from, and how that went.
-type Summary struct{ Chart, App, Description string }
-
-// usualDescription matches what Helm says if all went well. Anything else may quote a secret.
-var usualDescription = regexp.MustCompile(`^(|(Install|Upgrade|Uninstallation) complete|Rollback to \d+|Preparing upgrade|Initial install underway)$`)
-
-// Summarize returns what the list shows of a revision. It is empty if that cannot be decoded; the revision's own view says why.
-func Summarize(ctx context.Context, o *unstructured.Unstructured) (by Summary) {
-	rel, err := Decode(o)
-	if errors.Is(err, errRedacted) {
-		by.Description = "unknown: " + err.Error()
-	}
-	if err != nil {
-		return by
-	}
-	if m := &rel.Chart.Metadata; m.Name != "" {
-		by.Chart, by.App = m.Name+"-"+m.Version, m.AppVersion
-	}
-	if !usualDescription.MatchString(rel.Info.Description) {
-		if rel.Parse(ctx) != nil {
-			return by
-		}
-		Mask(mask.Options{Err: ctx.Err}, rel)
-	}
-	by.Description = mask.Message(rel.Info.Description, kinds.MaxMessage)
-	return by
 }
 
 // Failure says why helm has failed, without the secrets that it may quote. out is what it has written, and read are the

@@ -6,8 +6,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/analysis/diagnosis"
 	"fathom/analysis/helm"
@@ -21,7 +25,7 @@ import (
 )
 
 // releases are the rows of a list of releases. Only the Secret of a release says from which chart it was made, and that can have a megabyte. So
-// these are read once, one after the other, while the list is open.
+// these are read once, while the list is open.
 type releases struct {
 	verdicts  *diagnosis.Subscription
 	hub       *watchers.Hub
@@ -32,8 +36,10 @@ type releases struct {
 	asked     atomic.Pointer[scan.Asked]
 
 	// Only the question uses these.
-	secrets map[string]feed.Row    // those of releases, by ID
-	charts  map[string]chart       // see chartKey
+	secrets map[string]feed.Row // those of releases, by ID
+	listed  []releaseRow        // made from secrets, without charts; nil after these have changed
+	mayList bool                // no list has been tried for the charts of listed
+	charts  map[chartKey]chart
 	rows    map[string]*releaseRow // of the last answer, by ID
 }
 
@@ -45,17 +51,18 @@ type chart struct {
 }
 
 // chartKey changes when the Secret has to be read again.
-func (r *releaseRow) chartKey() string { return r.UID + " " + r.status() }
+type chartKey struct{ namespace, name, uid, status string }
+
+func (r *releaseRow) chartKey() chartKey { return chartKey{r.Namespace, r.Name, r.UID, r.status()} }
 
 const (
-	chartsPerAnswer    = 20
 	chartTimePerAnswer = 200 * time.Millisecond
 	chartRetry         = 10 * time.Second // after a server error
 )
 
 func newReleases(service *diagnosis.Service, g *run.Group, in kinds.Resource, namespace, of string) *releases {
 	verdicts := service.Subscribe(diagnosis.Demand{Namespace: namespace, Resources: []kinds.Resource{diagnosis.Release}, Optional: true})
-	return &releases{hub: service.Hub(), verdicts: verdicts, group: g, in: in, namespace: namespace, of: of, charts: map[string]chart{}}
+	return &releases{hub: service.Hub(), verdicts: verdicts, group: g, in: in, namespace: namespace, of: of, charts: map[chartKey]chart{}}
 }
 
 func (r *releases) key() watchers.Key { return watchers.Key{GVR: r.in.GVR, Namespace: r.namespace} }
@@ -77,36 +84,45 @@ func (r *releases) takeSecrets(in watchers.Inputs) {
 	full, changes := in.Changes(r.key())
 	if full {
 		r.secrets = map[string]feed.Row{}
+		r.listed = nil
 	}
 
 	for before, after := range changes {
 		if after == nil {
 			delete(r.secrets, before.ID())
+			r.listed = nil
 		} else if name, _, ok := helm.ParseSecretName(after.GetName()); ok && (r.of == "" || r.of == name) {
 			r.secrets[after.ID()] = after
+			r.listed = nil
 		}
 	}
 }
 
 // answer lists the releases, and reads a few more charts. A new release is shown before its chart is read.
 func (r *releases) answer(ctx context.Context, lists scan.Lists) scan.Answer {
-	listed := r.listed(slices.Collect(maps.Values(r.secrets)))
+	if r.listed == nil {
+		r.listed = r.rowsOf(slices.Collect(maps.Values(r.secrets)))
+		r.mayList = true
+	}
+
 	previous := r.rows
-	r.rows = make(map[string]*releaseRow, len(listed))
+	r.rows = make(map[string]*releaseRow, len(r.listed))
+
+	var due []*releaseRow
+	for i := range r.listed {
+		if row := &r.listed[i]; previous[row.ID()] != nil && !lists.Stale && r.isChartDue(row) {
+			due = append(due, row)
+		}
+	}
+	r.getCharts(ctx, lists.Reader, r.listCharts(ctx, lists.Reader, due))
 
 	var answer scan.Answer
-	var due, read int
-	began := time.Now()
+	var unread int
 
-	for _, row := range listed {
+	for _, row := range r.listed {
 		shown := previous[row.ID()]
-
 		if !lists.Stale && r.isChartDue(&row) {
-			due++
-			if shown != nil && read < chartsPerAnswer && time.Since(began) < chartTimePerAnswer {
-				r.readChart(ctx, lists.Reader, &row)
-				read++
-			}
+			unread++
 		}
 
 		chart := r.charts[row.chartKey()]
@@ -123,8 +139,8 @@ func (r *releases) answer(ctx context.Context, lists scan.Lists) scan.Answer {
 	}
 
 	// Also after the last read, or its duration would delay the next answer.
-	if due > 0 {
-		answer.Doing = fmt.Sprintf("%d/%d charts", len(listed)-due+read, len(listed))
+	if len(due)+unread > 0 {
+		answer.Doing = fmt.Sprintf("%d/%d charts", len(r.listed)-unread, len(r.listed))
 		if asked := r.asked.Load(); asked != nil {
 			asked.Again()
 		}
@@ -133,8 +149,8 @@ func (r *releases) answer(ctx context.Context, lists scan.Lists) scan.Answer {
 	return answer
 }
 
-// listed returns the rows for some Secrets, without their charts.
-func (r *releases) listed(secrets []feed.Row) (rows []releaseRow) {
+// rowsOf returns the rows for some Secrets, without their charts.
+func (r *releases) rowsOf(secrets []feed.Row) (rows []releaseRow) {
 	history := map[string][]releaseRow{}
 	for _, s := range secrets {
 		name, revision, _ := helm.ParseSecretName(s.GetName())
@@ -160,15 +176,54 @@ func (r *releases) isChartDue(row *releaseRow) bool {
 	return !known || chart.gap.Fails() && time.Since(chart.readAt) >= chartRetry
 }
 
-func (r *releases) readChart(ctx context.Context, reader watchers.Reader, row *releaseRow) {
-	secret := reader.Get(ctx, r.in.GVR, row.Namespace, row.Name)
-
-	read := chart{gap: watchers.GapOf(r.in.GVR.Resource, secret.Err), readAt: time.Now()}
-	if secret.Found() {
-		read.Summary = helm.Summarize(ctx, secret.Object)
+// listCharts reads charts with one list where that is cheaper than a request for each. It returns the rows that are still due.
+func (r *releases) listCharts(ctx context.Context, reader watchers.Reader, due []*releaseRow) []*releaseRow {
+	areMostDue := len(due) > max(run.MostAtOnce, len(r.listed)/2)
+	isExact := r.namespace == "" || !watchers.Several(r.namespace) // otherwise the list may have Secrets that nobody asked for
+	if !r.mayList || !areMostDue || !isExact || !r.hub.Offers().Has(watchers.APIServer) {
+		return due
 	}
 
+	wanted := sets.New[chartKey]()
+	for _, row := range due {
+		wanted.Insert(row.chartKey())
+	}
+
+	// A failure is no gap, because the requests for single Secrets follow.
+	helm.ListPayloads(coverage.Untracked(ctx), reader, r.in, r.namespace, r.of, func(o metav1.Object, payload helm.Payload) {
+		key := chartKey{o.GetNamespace(), o.GetName(), string(o.GetUID()), o.GetLabels()["status"]}
+		if wanted.Has(key) {
+			r.keepChart(ctx, key, chart{Summary: payload.Summarize(ctx), readAt: time.Now()})
+		}
+	})
+	r.mayList = ctx.Err() != nil
+
+	return slices.DeleteFunc(due, func(row *releaseRow) bool { return !r.isChartDue(row) })
+}
+
+// getCharts reads as many Secrets as it can begin in the time of one answer.
+func (r *releases) getCharts(ctx context.Context, reader watchers.Reader, due []*releaseRow) {
+	inTime, cancel := context.WithTimeout(ctx, chartTimePerAnswer)
+	defer cancel()
+
+	var mu sync.Mutex
+	run.Each(inTime, r.hub.ListsAtOnce(), due, func(_ int, row *releaseRow) {
+		secret := reader.Get(ctx, r.in.GVR, row.Namespace, row.Name)
+
+		read := chart{gap: watchers.GapOf(r.in.GVR.Resource, secret.Err), readAt: time.Now()}
+		if secret.Found() {
+			read.Summary = helm.Summarize(ctx, secret.Object)
+		}
+
+		mu.Lock()
+		defer mu.Unlock()
+		r.keepChart(ctx, row.chartKey(), read)
+	})
+}
+
+// keepChart drops a chart whose read may have been cut short.
+func (r *releases) keepChart(ctx context.Context, key chartKey, read chart) {
 	if ctx.Err() == nil {
-		r.charts[row.chartKey()] = read
+		r.charts[key] = read
 	}
 }
