@@ -29,6 +29,7 @@ type Filter struct {
 	needle   []byte // the text to find
 	apart    []byte // needle with a space instead of its only "/", for namespace/name; nil if it does not have exactly one
 	re       *regexp.Regexp
+	words    words // what re matches; nil unless that is a few fixed texts
 	selector labels.Selector
 	fuzzy    [][]byte // the letters to find
 
@@ -76,8 +77,13 @@ func Parse(expr string) (Filter, error) {
 		msg := strings.TrimPrefix(err.Error(), "error parsing regexp: ")
 		return Filter{}, fmt.Errorf("filter %q is not a regular expression: %s; escape special characters with \\", expr, msg)
 	}
-	f.re = re
+	f.setRegexp(re)
 	return f, nil
+}
+
+func (f *Filter) setRegexp(re *regexp.Regexp) {
+	f.re = re
+	f.words = wordsOf(re.String())
 }
 
 // IsEmpty reports whether the filter matches everything.
@@ -96,6 +102,8 @@ func (f Filter) MatchText(text []byte, set labels.Labels) bool {
 		return true
 	case f.selector != nil:
 		return f.selector.Matches(set)
+	case f.words != nil:
+		return f.words.match(text) != f.Not
 	case f.re != nil:
 		return f.re.Match(text) != f.Not
 	}

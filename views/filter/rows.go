@@ -168,7 +168,7 @@ func parseCells(expr string) (Filter, error) {
 		s = strings.TrimSuffix(s, "$") + "(?: |$)"
 	}
 	if re, err := regexp.Compile(s); err == nil {
-		f.re = re
+		f.setRegexp(re)
 	}
 	return f, nil
 }
