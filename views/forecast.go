@@ -13,6 +13,7 @@ import (
 	"fathom/analysis/refs"
 	"fathom/internal/figure"
 	"fathom/internal/kube/impact"
+	"fathom/internal/run"
 	"fathom/ui/pane"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
@@ -109,11 +110,14 @@ func (e *Env) restartOf(ctx context.Context, workloads []kinds.ObjectName) *pane
 	restart, _ := registry.Lookup(restartID)
 	offer := &pane.ActMsg{Action: restart, Across: true}
 
-	for _, name := range workloads {
-		gvr := watchers.BuiltInGVR(name.Group, name.Kind)
+	lookups := make([]watchers.Lookup, len(workloads))
+	run.Each(context.Background(), e.Hub.ListsAtOnce(), workloads, func(i int, name kinds.ObjectName) {
+		lookups[i] = e.Hub.Get(ctx, watchers.BuiltInGVR(name.Group, name.Kind), name.Namespace, name.Name)
+	})
 
-		if found := e.Hub.Get(ctx, gvr, name.Namespace, name.Name); found.Found() {
-			target := kubeactions.TargetOf(gvr, found.Object)
+	for i, name := range workloads {
+		if found := lookups[i]; found.Found() {
+			target := kubeactions.TargetOf(watchers.BuiltInGVR(name.Group, name.Kind), found.Object)
 			target.UID = string(found.Object.GetUID())
 			offer.Targets = append(offer.Targets, target)
 		}

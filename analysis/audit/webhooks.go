@@ -24,7 +24,12 @@ func (e *evidence) readWebhooks(ctx context.Context, owners []webhookOwner) {
 		})
 	}
 
-	backends := webhooks.Backends{}
+	var hooks []webhooks.Hook
+	for _, owner := range owners {
+		hooks = append(hooks, owner.hooks...)
+	}
+
+	backends := webhooks.ReadBackends(ctx, e.Reader, hooks)
 	for _, owner := range owners {
 		if len(owner.hooks) == 0 {
 			e.note("blocking-webhooks", owner.object, remark{})

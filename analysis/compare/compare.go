@@ -327,8 +327,12 @@ func (s *side) eachOwnerless(ctx context.Context, r cluster.Resource, selection 
 	if err == nil && len(names) > few {
 		return s.list(ctx, r.GVR(), selection, watchers.AsObjects(take))
 	}
-	for _, n := range names {
-		if lookup := s.reader.Get(ctx, r.GVR(), n.namespace, n.name); lookup.Found() {
+
+	lookups := make([]watchers.Lookup, len(names))
+	run.Each(context.Background(), run.MostAtOnce, names, func(i int, n name) { lookups[i] = s.reader.Get(ctx, r.GVR(), n.namespace, n.name) })
+
+	for i, n := range names {
+		if lookup := lookups[i]; lookup.Found() {
 			take(lookup.Object)
 		} else if lookup.Unknown() {
 			return fmt.Errorf("%s/%s: %w", n.namespace, n.name, lookup.Err)

@@ -45,7 +45,7 @@ type fate struct {
 
 const (
 	maxAsked   = 50                     // owners that are looked up in one go
-	askPause   = 100 * time.Millisecond // between two of them
+	askPause   = 100 * time.Millisecond // after each of them
 	stillThere = 5 * time.Minute        // how long an owner that exists is not looked up again
 	collection = 3 * time.Second        // what Kubernetes needs to delete what a deleted object owned
 )
@@ -82,17 +82,22 @@ func findOwners(ctx context.Context, h watchers.Reader, read readings, owners ma
 	if err != nil {
 		return nil
 	}
-	for uid, o := range ask {
-		why := lookUp(ctx, h, known, o)
-		if ctx.Err() != nil {
-			return nil
-		}
+
+	asked := slices.Collect(maps.Keys(ask))
+	whys := make([]string, len(asked))
+	run.Each(ctx, run.MostAtOnce, asked, func(i int, uid string) {
+		whys[i] = lookUp(ctx, h, known, ask[uid])
+		run.Sleep(ctx, askPause, nil)
+	})
+	if ctx.Err() != nil {
+		return nil
+	}
+
+	for i, uid := range asked {
+		o, why := ask[uid], whys[i]
 		owners[uid] = fate{time.Now(), why}
 		if r := read[o.Of.GVR.GroupResource().String()]; why != "" && !slices.ContainsFunc(kinds, func(k cluster.Resource) bool { return k.GVR() == r.Resource.GVR() }) {
 			kinds = append(kinds, r.Resource)
-		}
-		if !run.Sleep(ctx, askPause, nil) {
-			return nil
 		}
 	}
 	if len(kinds) > 0 {

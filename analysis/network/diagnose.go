@@ -119,11 +119,12 @@ func readRoutes(ctx context.Context, r watchers.Reader, of kinds.Resource, selec
 		}
 	}
 
-	l.readSlices(ctx, selection, backends)
+	queries := sliceQueries(selection, backends)
 	for namespace := range elsewhere {
-		l.read(ctx, watchers.Query{GVR: kinds.Services(), Namespace: namespace})
-		l.readSlices(ctx, namespace, backends)
+		queries = append(queries, watchers.Query{GVR: kinds.Services(), Namespace: namespace})
+		queries = append(queries, sliceQueries(namespace, backends)...)
 	}
+	l.readAll(ctx, queries...)
 
 	c := newCluster(l)
 	if selection != "" {
@@ -172,7 +173,7 @@ func (c *cluster) readControllers(ctx context.Context, routes []*Route, selectio
 		}
 	}
 
-	l.readSlices(ctx, "", names)
+	l.readAll(ctx, sliceQueries("", names)...)
 	return newCluster(l)
 }
 
@@ -180,6 +181,7 @@ func (c *cluster) readControllers(ctx context.Context, routes []*Route, selectio
 func (l lists) readCustom(ctx context.Context, resources ...string) {
 	known, err := l.Reader.Resources(ctx)
 
+	var queries []watchers.Query
 	for _, resource := range resources {
 		if err != nil {
 			l.once[resource] = listing{gap: watchers.GapOf(resource, err)}
@@ -194,16 +196,19 @@ func (l lists) readCustom(ctx context.Context, resources ...string) {
 			continue
 		}
 
-		l.read(ctx, watchers.Query{GVR: gvr, EachNamespace: true})
+		queries = append(queries, watchers.Query{GVR: gvr, EachNamespace: true})
 	}
+
+	l.readAll(ctx, queries...)
 }
 
 // mostNamesInSelector keeps a request's URL short.
 const mostNamesInSelector = 50
 
-func (l lists) readSlices(ctx context.Context, selection string, services sets.Set[string]) {
+// sliceQueries returns the query for the EndpointSlices of some Services, if there are any.
+func sliceQueries(selection string, services sets.Set[string]) []watchers.Query {
 	if len(services) == 0 {
-		return
+		return nil
 	}
 
 	query := watchers.Query{GVR: kinds.EndpointSlices(), Namespace: selection, EachNamespace: true}
@@ -212,7 +217,7 @@ func (l lists) readSlices(ctx context.Context, selection string, services sets.S
 		query.Labels = discoveryv1.LabelServiceName + " in (" + strings.Join(names, ",") + ")"
 	}
 
-	l.read(ctx, query)
+	return []watchers.Query{query}
 }
 
 func isInvalidLabel(name string) bool { return len(validation.IsDNS1123Label(name)) > 0 }

@@ -7,6 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/internal/coverage"
+	"fathom/internal/run"
 	"fathom/internal/xslices"
 	"fathom/watchers"
 	"fathom/watchers/feed"
@@ -28,9 +29,43 @@ type listing struct {
 
 // read adds the objects of a query, as the watch of their resource would project them.
 func (l lists) read(ctx context.Context, q watchers.Query) coverage.Read {
-	resource := q.GVR.GroupResource().String()
+	return l.add(l.fetch(ctx, q)[0])
+}
+
+// response is what a query has returned.
+type response struct {
+	query watchers.Query
+	rows  []feed.Row
+	read  coverage.Read
+}
+
+// fetch sends queries in parallel. It does not change the lists.
+func (l lists) fetch(ctx context.Context, queries ...watchers.Query) []response {
 	watches := slices.Concat(ofPods, ofServices, ofRoutes, ofSystem, ofPolicies, ofMesh)
-	watch := watches[slices.IndexFunc(watches, func(w scan.Watch) bool { return w.Resource == resource })]
+	responses := make([]response, len(queries))
+
+	run.Each(context.Background(), run.MostAtOnce, queries, func(i int, q watchers.Query) {
+		resource := q.GVR.GroupResource().String()
+		watch := watches[slices.IndexFunc(watches, func(w scan.Watch) bool { return w.Resource == resource })]
+
+		var rows []feed.Row
+		read := l.Reader.List(ctx, q, watchers.AsRows(watch.As, func(row feed.Row) { rows = append(rows, row) }))
+		responses[i] = response{q, rows, read}
+	})
+
+	return responses
+}
+
+// readAll is [lists.read] for queries that do not depend on each other.
+func (l lists) readAll(ctx context.Context, queries ...watchers.Query) {
+	for _, r := range l.fetch(ctx, queries...) {
+		l.add(r)
+	}
+}
+
+func (l lists) add(r response) coverage.Read {
+	q, read := r.query, r.read
+	resource := q.GVR.GroupResource().String()
 
 	list := l.once[resource]
 	list.namespaces = list.namespaces.Clone()
@@ -39,14 +74,14 @@ func (l lists) read(ctx context.Context, q watchers.Query) coverage.Read {
 		list.ids = sets.New[string]()
 	}
 
-	read := l.Reader.List(ctx, q, watchers.AsRows(watch.As, func(row feed.Row) {
+	for _, row := range r.rows {
 		if list.ids.Has(row.ID()) { // two selectors can match one pod
-			return
+			continue
 		}
 		list.ids.Insert(row.ID())
 		list.rows = append(list.rows, row)
 		list.namespaces.Insert(row.GetNamespace())
-	}))
+	}
 	if isWhole := q.Labels == "" && q.Fields == "" && read.Conclusive(); isWhole && !watchers.Several(q.Namespace) {
 		list.namespaces.Insert(q.Namespace)
 	}

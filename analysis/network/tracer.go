@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/analysis/netpol"
+	"fathom/internal/xslices"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 	"fathom/watchers/scan"
@@ -54,14 +55,29 @@ func (t *Tracer) isFirst(key queryKey) bool {
 	return !t.asked.Has(key)
 }
 
-// read reports whether objects follow the first page.
-func (t *Tracer) read(ctx context.Context, q watchers.Query) (more bool) {
-	if !t.isFirst(queryKey{q.GVR.GroupResource().String(), q.Namespace, q.Labels, q.Fields}) {
-		return false
+func keyOf(q watchers.Query) queryKey {
+	return queryKey{q.GVR.GroupResource().String(), q.Namespace, q.Labels, q.Fields}
+}
+
+// read sends those of the queries that are new, in parallel. It reports whether objects follow a first page.
+func (t *Tracer) read(ctx context.Context, queries ...watchers.Query) (more bool) {
+	return t.add(t.lists.fetch(ctx, t.unasked(queries)...))
+}
+
+func (t *Tracer) unasked(queries []watchers.Query) []watchers.Query {
+	return xslices.Filter(queries, func(q watchers.Query) bool { return !t.asked.Has(keyOf(q)) })
+}
+
+// add skips what another trace has added meanwhile.
+func (t *Tracer) add(responses []response) (more bool) {
+	for _, r := range responses {
+		if t.isFirst(keyOf(r.query)) {
+			t.current = nil
+			more = t.lists.add(r).More > 0 || more
+		}
 	}
 
-	t.current = nil
-	return t.lists.read(ctx, q).More > 0
+	return more
 }
 
 func (t *Tracer) cluster() *cluster {
@@ -107,8 +123,7 @@ func (t *Tracer) ReadAllNamespaces(ctx context.Context) {
 	}
 
 	t.allNamespaces = true
-	t.read(ctx, watchers.Query{GVR: kinds.Namespaces()})
-	t.read(ctx, watchers.Query{GVR: policyResource})
+	t.read(ctx, watchers.Query{GVR: kinds.Namespaces()}, watchers.Query{GVR: policyResource})
 }
 
 func (t *Tracer) readNamespace(ctx context.Context, name string) {
@@ -116,9 +131,11 @@ func (t *Tracer) readNamespace(ctx context.Context, name string) {
 		return
 	}
 
-	t.read(ctx, watchers.Query{GVR: kinds.Namespaces(), Fields: "metadata.name=" + name})
-	t.read(ctx, watchers.Query{GVR: kinds.Services(), Namespace: name})
-	t.read(ctx, watchers.Query{GVR: policyResource, Namespace: name})
+	t.read(ctx,
+		watchers.Query{GVR: kinds.Namespaces(), Fields: "metadata.name=" + name},
+		watchers.Query{GVR: kinds.Services(), Namespace: name},
+		watchers.Query{GVR: policyResource, Namespace: name},
+	)
 }
 
 // readCommon reads what all connections depend on: cluster DNS, and the policies that are custom resources.
@@ -138,19 +155,41 @@ func (t *Tracer) readCommon(ctx context.Context) {
 	t.read(ctx, watchers.Query{GVR: corev1.SchemeGroupVersion.WithResource(configMaps), Namespace: metav1.NamespaceSystem})
 	t.read(ctx, watchers.Query{GVR: kinds.Pods(), Namespace: metav1.NamespaceSystem, Labels: "k8s-app=node-local-dns", FirstPage: true})
 	t.readNamespace(ctx, metav1.NamespaceSystem)
-	t.readBackends(ctx, t.cluster().nameServer())
+
+	if dns := t.cluster().nameServer(); t.read(ctx, backendQueries(dns)...) {
+		t.sampled.Insert(dns.name())
+	}
 }
 
-// readBackends accepts nil.
-func (t *Tracer) readBackends(ctx context.Context, s *service) {
+// backendQueries accepts nil.
+func backendQueries(s *service) []watchers.Query {
 	if s == nil || s.ExternalName != "" {
+		return nil
+	}
+
+	queries := []watchers.Query{{GVR: kinds.EndpointSlices(), Namespace: s.Namespace, Labels: discoveryv1.LabelServiceName + "=" + s.Name}}
+	if len(s.Selector) > 0 {
+		queries = append(queries, watchers.Query{GVR: kinds.Pods(), Namespace: s.Namespace, Labels: labels.FormatLabels(s.Selector), FirstPage: true})
+	}
+
+	return queries
+}
+
+// readBackends accepts nil. It releases the lock while it waits, so that traces to different Services do not wait for each other.
+func (t *Tracer) readBackends(ctx context.Context, s *service) {
+	queries := t.unasked(backendQueries(s))
+	if len(queries) == 0 {
 		return
 	}
 
-	t.read(ctx, watchers.Query{GVR: kinds.EndpointSlices(), Namespace: s.Namespace, Labels: discoveryv1.LabelServiceName + "=" + s.Name})
+	fetchUnlocked := func() []response {
+		t.mu.Unlock()
+		defer t.mu.Lock()
 
-	selected := watchers.Query{GVR: kinds.Pods(), Namespace: s.Namespace, Labels: labels.FormatLabels(s.Selector), FirstPage: true}
-	if len(s.Selector) > 0 && t.read(ctx, selected) {
+		return t.lists.fetch(ctx, queries...)
+	}
+
+	if t.add(fetchUnlocked()) {
 		t.sampled.Insert(s.name())
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"fathom/internal/coverage"
+	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 )
@@ -105,16 +106,21 @@ func (p *Policy) readBindings(ctx context.Context, reader watchers.Reader, kind,
 	return read
 }
 
-// readRoles reads the roles of the bindings one by one, except those of the kinds that were listed.
+// readRoles reads the roles of the bindings with a request for each, except those of the kinds that were listed.
 func (p *Policy) readRoles(ctx context.Context, reader watchers.Reader, listed ...string) {
+	var unread []role
 	for _, b := range p.bindings {
-		r := b.role
-		if _, ok := p.rules[r]; ok || slices.Contains(listed, r.kind) {
-			continue
+		if _, ok := p.rules[b.role]; !ok && !slices.Contains(listed, b.role.kind) {
+			p.rules[b.role] = nil
+			unread = append(unread, b.role)
 		}
+	}
 
-		p.rules[r] = nil
-		lookup := reader.Get(ctx, resourceOf(r.kind), r.namespace, r.name)
+	lookups := make([]watchers.Lookup, len(unread))
+	run.Each(context.Background(), run.MostAtOnce, unread, func(i int, r role) { lookups[i] = reader.Get(ctx, resourceOf(r.kind), r.namespace, r.name) })
+
+	for i, r := range unread {
+		lookup := lookups[i]
 		if lookup.Absent() {
 			p.gone = append(p.gone, r)
 			continue

@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"fathom/internal/run"
 	"fathom/watchers"
 )
 
@@ -58,11 +59,18 @@ func ExpectImages(ctx context.Context, reader watchers.Reader, targets []Target,
 		return nil
 	}
 
+	if len(images) == 0 {
+		return nil
+	}
+
+	lookups := make([]watchers.Lookup, len(targets))
+	run.Each(context.Background(), run.MostAtOnce, targets, func(i int, t Target) { lookups[i] = reader.Get(ctx, t.Of.GVR, t.Namespace, t.Name) })
+
 	for _, image := range images {
 		isUsed := false
 
 		for i, t := range targets {
-			found := reader.Get(ctx, t.Of.GVR, t.Namespace, t.Name)
+			found := lookups[i]
 			if found.Unknown() {
 				return fmt.Errorf("reading %s: %s", t, watchers.Explain(found.Err))
 			}

@@ -3,6 +3,8 @@ package webhooks
 import (
 	"context"
 	"fmt"
+	"slices"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -11,6 +13,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"fathom/internal/coverage"
+	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
@@ -39,6 +42,29 @@ func (known Backends) Read(ctx context.Context, r watchers.Reader, hook Hook) Ba
 	}
 
 	return known[hook.Service]
+}
+
+// ReadBackends reads the backends of many hooks in parallel.
+func ReadBackends(ctx context.Context, r watchers.Reader, hooks []Hook) Backends {
+	var services []types.NamespacedName
+	for _, hook := range hooks {
+		if !slices.Contains(services, hook.Service) {
+			services = append(services, hook.Service)
+		}
+	}
+
+	var mu sync.Mutex
+	known := Backends{}
+
+	run.Each(ctx, run.MostAtOnce, services, func(_ int, service types.NamespacedName) {
+		backend := readBackend(ctx, r, service)
+
+		mu.Lock()
+		defer mu.Unlock()
+		known[service] = backend
+	})
+
+	return known
 }
 
 func readBackend(ctx context.Context, r watchers.Reader, name types.NamespacedName) (b Backend) {

@@ -5,15 +5,18 @@ import (
 	"crypto/x509"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/analysis/certs"
 	"fathom/analysis/diagnosis/internal/rules"
 	"fathom/internal/coverage"
 	"fathom/internal/finding"
+	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
@@ -64,8 +67,13 @@ func absentSecrets(ctx context.Context, s *rules.Facts, used map[types.Namespace
 	}
 
 	absent := map[types.NamespacedName]bool{}
+	var mu sync.Mutex
+
 	check := func(selection string) coverage.Gap {
 		versions, gap := certs.SecretVersions(ctx, s.Hub, selection)
+
+		mu.Lock()
+		defer mu.Unlock()
 
 		for id, secret := range used {
 			if version, exists := versions[id]; exists {
@@ -84,13 +92,11 @@ func absentSecrets(ctx context.Context, s *rules.Facts, used map[types.Namespace
 		return absent, ctx.Err()
 	}
 
-	checked := map[string]bool{}
+	namespaces := sets.New[string]()
 	for id := range used {
-		if !checked[id.Namespace] {
-			checked[id.Namespace] = true
-			coverage.Record(ctx, check(id.Namespace))
-		}
+		namespaces.Insert(id.Namespace)
 	}
+	run.Each(ctx, s.Hub.ListsAtOnce(), sets.List(namespaces), func(_ int, namespace string) { coverage.Record(ctx, check(namespace)) })
 
 	return absent, ctx.Err()
 }
@@ -122,21 +128,15 @@ func expiredCertificates(ctx context.Context, s *rules.Facts, used map[types.Nam
 	}
 
 	known := make(map[types.NamespacedName]certs.TLSSecret, len(used))
-	readsLeft := mostSecrets
+	fresh := readOutdatedSecrets(ctx, s, used)
 
 	for id, use := range used {
-		secret := c.Known[id]
+		secret, isFresh := fresh[id]
+		if !isFresh {
+			secret = c.Known[id]
+		}
 		if c.IsForbidden() && !secret.IsCurrent(use.version, secretAgain) {
 			continue
-		}
-		if readsLeft > 0 && !secret.IsCurrent(use.version, secretAgain) {
-			readsLeft--
-
-			if fresh := certs.ReadSecret(ctx, s.Hub, id, use.version); fresh.Gap.Fails() {
-				readsLeft = 0 // the next sweep tries again
-			} else {
-				secret = fresh
-			}
 		}
 
 		if isUnread := secret.Name == "" && !secret.Absent && !rules.IsGap(secret.Gap); isUnread {
@@ -162,6 +162,41 @@ func expiredCertificates(ctx context.Context, s *rules.Facts, used map[types.Nam
 
 	c.Known = known
 	return found
+}
+
+// readOutdatedSecrets stops at the first failure; the next sweep tries again. It gets each Secret, because a list would
+// transfer the private keys of unused ones too, and needs another permission.
+func readOutdatedSecrets(ctx context.Context, s *rules.Facts, used map[types.NamespacedName]*tlsSecret) map[types.NamespacedName]certs.TLSSecret {
+	var outdated []types.NamespacedName
+	for id, use := range used {
+		if len(outdated) < mostSecrets && !s.Certificates.Known[id].IsCurrent(use.version, secretAgain) {
+			outdated = append(outdated, id)
+		}
+	}
+
+	unfailed, fail := context.WithCancel(ctx)
+	defer fail()
+
+	var mu sync.Mutex
+	fresh := map[types.NamespacedName]certs.TLSSecret{}
+
+	run.Each(unfailed, s.Hub.ListsAtOnce(), outdated, func(_ int, id types.NamespacedName) {
+		if s.Certificates.IsForbidden() { // read-only mode can begin at any time
+			return
+		}
+
+		secret := certs.ReadSecret(ctx, s.Hub, id, used[id].version)
+		if secret.Gap.Fails() {
+			fail()
+			return
+		}
+
+		mu.Lock()
+		defer mu.Unlock()
+		fresh[id] = secret
+	})
+
+	return fresh
 }
 
 // judgeByCertificates gives an Ingress or Gateway the fault of a certificate that it serves, and withdraws its pass if one was

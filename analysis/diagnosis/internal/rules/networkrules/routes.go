@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"strings"
+	"sync"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -13,6 +14,7 @@ import (
 	"fathom/analysis/status"
 	"fathom/internal/coverage"
 	"fathom/internal/finding"
+	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
@@ -205,16 +207,26 @@ func danglingAliases(ctx context.Context, s *rules.Facts, services []*kinds.Serv
 		absent[rules.ServiceResource.NameOf(service)] = false
 	}
 
+	var unlisted []kinds.ObjectName
 	for _, alias := range services {
 		target, ok := network.AliasTarget(alias.External)
-		if !ok || alias.Type != "ExternalName" {
-			continue
+		if _, known := absent[target]; ok && alias.Type == "ExternalName" && !known {
+			absent[target] = false
+			unlisted = append(unlisted, target)
 		}
+	}
 
-		if _, known := absent[target]; !known {
-			absent[target] = s.Hub.Get(ctx, kinds.Services(), target.Namespace, target.Name).Absent()
-		}
-		if absent[target] {
+	var mu sync.Mutex
+	run.Each(ctx, s.Hub.ListsAtOnce(), unlisted, func(_ int, target kinds.ObjectName) {
+		lookup := s.Hub.Get(ctx, kinds.Services(), target.Namespace, target.Name)
+
+		mu.Lock()
+		defer mu.Unlock()
+		absent[target] = lookup.Absent()
+	})
+
+	for _, alias := range services {
+		if target, ok := network.AliasTarget(alias.External); ok && alias.Type == "ExternalName" && absent[target] {
 			reason := rules.Reason{Cause: "no service", Why: network.DanglingAlias(rules.ServiceResource.NameOf(alias), target)}
 			found = append(found, &rules.Suspect{Meta: alias.Meta, Of: rules.ServiceResource, Row: alias, Severity: finding.Warning, Reason: reason})
 		}

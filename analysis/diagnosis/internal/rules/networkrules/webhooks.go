@@ -46,7 +46,11 @@ type hooked struct {
 
 // deadWebhooks returns a suspect for each object with a webhook that is not known to have a backend.
 func deadWebhooks(ctx context.Context, s *rules.Facts, of kinds.Resource, objects []hooked, now time.Time) (found []*rules.Suspect) {
-	backends := webhooks.Backends{}
+	var hooks []webhooks.Hook
+	for _, o := range objects {
+		hooks = append(hooks, o.hooks...)
+	}
+	backends := webhooks.ReadBackends(ctx, s.Hub, hooks)
 
 	for _, o := range objects {
 		x := &rules.Suspect{Meta: o.Meta, Of: of, Severity: finding.Critical, ReadAt: now, Grace: rules.Forever}

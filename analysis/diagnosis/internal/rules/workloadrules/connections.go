@@ -77,9 +77,12 @@ func findBlockedCalls(ctx context.Context, s *rules.Facts, reports []*needs.Repo
 		c.pod = readRunningPod(ctx, s.Hub, c.report.Namespace, c.report.Caller.Selector())
 	})
 
+	found := make([][]blockedCall, len(traced))
+	run.Each(ctx, s.Hub.ListsAtOnce(), traced, func(i int, c *caller) { found[i] = traceCalls(ctx, tracer, c.pod, c.calls) })
+
 	blocked := map[*needs.Report][]blockedCall{}
-	for _, c := range traced {
-		blocked[c.report] = traceCalls(ctx, tracer, c.pod, c.calls)
+	for i, c := range traced {
+		blocked[c.report] = found[i]
 	}
 
 	if rest := len(suspected) - len(traced); rest > 0 {
