@@ -58,7 +58,10 @@ type collector struct {
 	namespaces []string // those that are selected and known
 	logs       []dump.LogName
 	nodes      []string
-	timeouts   int // of lists in a row
+
+	kinds, kindsBegun int
+	timeouts          int       // of lists in a row
+	timedOutAt        time.Time // the last of them
 }
 
 // Write writes an archive. A read that fails, also because ctx has ended, is a gap in a valid archive. After an error,
@@ -82,15 +85,13 @@ func Write(ctx context.Context, to io.Writer, from watchers.Reader, client *clus
 
 	var result Result
 	index := c.newIndex(ctx, served)
-	resources := collectionOrder(served.List)
+	stages := collectionOrder(served.List)
+	c.kinds = len(slices.Concat(stages...))
 
-	for _, r := range resources {
-		if r.FullName() == eventsResource {
-			c.exporter.LearnMasked()
-		}
-
-		indexed := c.collectResource(ctx, r, fmt.Sprintf("%d/%d kinds", len(index.Resources)+1, len(resources)))
-		index.Resources = append(index.Resources, indexed)
+	for _, stage := range stages {
+		index.Resources = append(index.Resources, c.collectResources(ctx, stage)...)
+	}
+	for _, indexed := range index.Resources {
 		result.Objects += indexed.Objects
 	}
 	index.CollectedAt = from.Now().UTC().Truncate(time.Second)
@@ -157,8 +158,8 @@ func isMetricsGroup(group string) bool { return strings.HasSuffix(group, "metric
 
 // collectionOrder leaves out what is not stored, and the second name of events. Secrets come first, because their
 // values are masked in everything else, and events follow the objects that they quote. Leases come last, so that they
-// have not expired at the collection time.
-func collectionOrder(served []cluster.Resource) []cluster.Resource {
+// have not expired at the collection time. Each of these stages is read after the one before.
+func collectionOrder(served []cluster.Resource) [][]cluster.Resource {
 	var secrets, others, events, leases []cluster.Resource
 
 	for _, r := range served {
@@ -175,7 +176,7 @@ func collectionOrder(served []cluster.Resource) []cluster.Resource {
 		}
 	}
 
-	return slices.Concat(secrets, others, events, leases)
+	return [][]cluster.Resource{secrets, others, events, leases}
 }
 
 // findNamespaces fails for a selection that is mistyped, or cannot be resolved.

@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"fathom/cluster"
 	"fathom/internal/coverage"
 	"fathom/internal/figure"
+	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/dump"
 	"fathom/watchers/kinds"
@@ -21,7 +23,49 @@ const maxTimeouts = 3
 
 var errServerSilent = errors.New("the API server has stopped responding")
 
-func (c *collector) collectResource(ctx context.Context, r cluster.Resource, step string) dump.IndexedResource {
+// kindsAtOnce is low, because each kind that waits for its turn holds up to two pages of whole objects.
+const kindsAtOnce = 8
+
+// collectResources requests kinds in parallel, but takes their objects in order, so that the archive and its masks do not
+// depend on which response comes first.
+func (c *collector) collectResources(ctx context.Context, resources []cluster.Resource) []dump.IndexedResource {
+	indexed := make([]dump.IndexedResource, len(resources))
+	done := make([]chan struct{}, len(resources))
+	for i := range done {
+		done[i] = make(chan struct{})
+	}
+
+	begin := func(i int) {
+		if i == len(resources) {
+			return
+		}
+		if resources[i].FullName() == eventsResource {
+			c.exporter.LearnMasked()
+		}
+
+		c.kindsBegun++
+		c.reportKind(resources[i].FullName())
+	}
+
+	begin(0)
+	run.Each(context.Background(), kindsAtOnce, resources, func(i int, r cluster.Resource) {
+		defer close(done[i])
+
+		indexed[i] = c.collectResource(ctx, r, func() {
+			if i > 0 {
+				<-done[i-1]
+			}
+		})
+		begin(i + 1)
+	})
+
+	return indexed
+}
+
+func (c *collector) reportKind(what string) { c.report("%d/%d kinds: %s", c.kindsBegun, c.kinds, what) }
+
+// collectResource must not change the collector before awaitTurn has returned.
+func (c *collector) collectResource(ctx context.Context, r cluster.Resource, awaitTurn func()) dump.IndexedResource {
 	indexed := dump.IndexedResource{
 		Group: r.Group, Version: r.Version, Resource: r.Name, Kind: r.Kind, ShortNames: r.ShortNames, Namespaced: r.Namespaced,
 	}
@@ -29,19 +73,22 @@ func (c *collector) collectResource(ctx context.Context, r cluster.Resource, ste
 		indexed.Error = "limited by --namespace"
 	}
 
-	c.report("%s: %s", step, r.FullName())
+	began := time.Now()
 	pages := &pageWriter{held: &c.held, exporter: c.exporter, resource: r.FullName()}
 
 	covered, err := c.readResource(coverage.Untracked(ctx), r, func(o *unstructured.Unstructured) {
+		awaitTurn()
 		o.SetGroupVersionKind(r.GVK()) // masking goes by the kind
 		c.noteAttachments(r, o)
 
 		if r.FullName() == secretsResource {
 			pages.holdSecret(o.Object)
 		} else if pages.add(o.Object); pages.objects%pageObjects == 0 {
-			c.report("%s: %s %s", step, figure.Count(pages.objects), r.FullName())
+			c.reportKind(figure.Count(pages.objects) + " " + r.FullName())
 		}
 	})
+
+	awaitTurn()
 	pages.addHeldSecrets()
 	pages.flush()
 
@@ -52,7 +99,7 @@ func (c *collector) collectResource(ctx context.Context, r cluster.Resource, ste
 	}
 
 	if err = cmp.Or(pages.err, err); err != nil {
-		indexed.Error = c.exporter.Text(c.recordFailure(ctx, r, err).Why)
+		indexed.Error = c.exporter.Text(c.recordFailure(ctx, r, began, err).Why)
 	} else {
 		c.timeouts = 0
 	}
@@ -60,7 +107,7 @@ func (c *collector) collectResource(ctx context.Context, r cluster.Resource, ste
 	return indexed
 }
 
-func (c *collector) recordFailure(ctx context.Context, r cluster.Resource, err error) coverage.Gap {
+func (c *collector) recordFailure(ctx context.Context, r cluster.Resource, began time.Time, err error) coverage.Gap {
 	gap := watchers.GapOf(r.FullName(), cmp.Or(context.Cause(ctx), err))
 
 	lookup, cancel := context.WithTimeout(ctx, cluster.CallTimeout)
@@ -68,7 +115,9 @@ func (c *collector) recordFailure(ctx context.Context, r cluster.Resource, err e
 	gap.Optional = gap.Fails() && scan.IsAggregated(lookup, c.reader, r)
 	coverage.Record(ctx, gap)
 
-	if gap.Fails() && errors.Is(err, context.DeadlineExceeded) {
+	// Lists that have waited at the same time count as one.
+	if gap.Fails() && errors.Is(err, context.DeadlineExceeded) && !began.Before(c.timedOutAt) {
+		c.timedOutAt = time.Now()
 		if c.timeouts++; c.timeouts == maxTimeouts {
 			c.stop(errServerSilent)
 		}
