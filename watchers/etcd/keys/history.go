@@ -105,6 +105,7 @@ const (
 // It needs one read for each revision of the key. A read at a given revision returns the state at or before it, and the
 // next read uses its mod_revision minus one. Each read costs the member one index lookup, and it does not have to go
 // through the revisions of other keys. Only where the key did not exist, a filtered watch searches for its deletions.
+// So that these reads do not all wait for each other, most are made in advance; see [readAhead].
 type History struct {
 	keys *Reader
 	key  string
@@ -116,6 +117,7 @@ type History struct {
 	from      int64   // deletions are known from this revision on; 0 if not searched yet
 	through   int64   // how many revisions may be searched for deletions
 	end       HistoryEnd
+	ahead     readAhead
 }
 
 // History returns the history of a key. It sends nothing yet.
@@ -144,6 +146,8 @@ func (h *History) Next(ctx context.Context, limit int) (HistoryPage, error) {
 	limit = min(max(limit, 1), MaxPage)
 	size := 0
 	for !h.end.Reached && len(p.Revisions) < limit && size < maxHistoryBytes {
+		h.ahead.fill(ctx, h.keys, h.key, h.at, limit-len(p.Revisions))
+
 		r, src, err := h.step(ctx)
 		if err != nil && len(p.Revisions) > 0 && ctx.Err() != nil {
 			break
@@ -169,7 +173,7 @@ func (h *History) Next(ctx context.Context, limit int) (HistoryPage, error) {
 
 // step reads one revision. It returns an empty one at the end of the history.
 func (h *History) step(ctx context.Context) (Revision, Source, error) {
-	r, src, err := h.keys.rangeOn(ctx, &pb.RangeRequest{Key: []byte(h.key), Revision: h.at})
+	r, src, err := h.ahead.read(ctx, h.keys, h.key, h.at)
 	switch {
 	case errors.Is(err, rpctypes.ErrCompacted) && h.at != 0: // at 0, the reader's own revision is gone
 		compacted, err := h.keys.compacted(ctx, h.key)

@@ -2,6 +2,7 @@ package keys
 
 import (
 	"fmt"
+	"math"
 	"time"
 
 	"fathom/internal/figure"
@@ -30,6 +31,7 @@ var (
 const (
 	firstPage = 16                    // number of keys in the first page, because the size of the values is not known yet
 	longPage  = 40 * time.Millisecond // after a page that keeps a member busy for longer, the next one is smaller
+	idealPage = 30 * time.Millisecond // pages grow until they take this long
 	quickPage = 10 * time.Millisecond
 	slowProbe = 200 * time.Millisecond // a member is overloaded if a small read takes this long, and slowTimes as long as before
 	slowTimes = 10
@@ -55,6 +57,10 @@ func (p *pacer) paged(n, bytes int, took time.Duration) (rest time.Duration) {
 		p.limit = max(1, p.limit/2)
 	case busy < quickPage && bytes < p.PageBytes/2:
 		p.limit = min(p.Page, p.limit*2)
+	case busy < idealPage && bytes < p.PageBytes/2:
+		// Much of the time may not depend on the page, so it is at worst proportional to the keys.
+		fitting := int(math.Ceil(float64(n) * float64(idealPage) / float64(busy)))
+		p.limit = min(p.Page, p.limit*2, max(p.limit, fitting))
 	}
 	rest = time.Duration(float64(busy) * (1/p.Share - 1))
 	if p.BytesPerSecond > 0 {

@@ -237,3 +237,25 @@ func TestSearchIsHeldAndStopped(t *testing.T) {
 		t.Errorf("%+v", got.Progress)
 	}
 }
+
+// On a busy member, even the smallest read takes some time.
+func TestPagesGrowAsFarAsTheMemberAllows(t *testing.T) {
+	for _, c := range []struct {
+		fixed, perKey time.Duration
+		least         int
+	}{{15 * time.Millisecond, 10 * time.Microsecond, spacePace.Page}, {0, time.Millisecond, 30}} {
+		p := newPacer(spacePace)
+
+		for range 20 {
+			busy := c.fixed + time.Duration(p.limit)*c.perKey
+			rest := p.paged(p.limit, 100*p.limit, busy)
+
+			if share := float64(busy) / float64(busy+rest); busy > longPage || share > spacePace.Share+0.001 {
+				t.Fatalf("%+v: the member is busy for %v, which is %.2f of the time", c, busy, share)
+			}
+		}
+		if p.limit < c.least {
+			t.Errorf("%+v: pages have %d keys", c, p.limit)
+		}
+	}
+}
