@@ -206,11 +206,17 @@ func (p *Proposer) readToApply(ctx context.Context, one *proposal) error {
 		one.isUnread, one.rejections = true, []rejection{{why: "No forecast, because the manifest is encrypted with SOPS."}}
 		return nil
 	}
+	if one.skipIfTooDeep("manifest", manifest) {
+		return nil
+	}
 	if _, err := manifests.Typed(manifest); err != nil {
 		return fmt.Errorf("%s is not valid: %s", called(manifest), explainTypeError(err))
 	}
 
 	live, err := p.readLive(ctx, one)
+	if live.Found() && one.skipIfTooDeep("live object", live.Object) {
+		return nil
+	}
 	one.Before, one.object.Live = live.Object, live.Object
 
 	switch {
