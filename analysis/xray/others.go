@@ -15,6 +15,7 @@ import (
 	"fathom/analysis/refs"
 	"fathom/cluster"
 	"fathom/internal/coverage"
+	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
@@ -98,12 +99,18 @@ func (o *others) look(ctx context.Context, res cluster.Resource) (k kind, err er
 		selections = o.withOwnUses(ctx)
 	}
 
-	for _, selection := range selections {
-		err = errors.Join(err, o.each(ctx, of, selection, func(obj watchers.Object) {
+	parts, errs := make([]kind, len(selections)), make([]error, len(selections))
+	run.Each(context.Background(), o.Hub.ListsAtOnce(), selections, func(i int, selection string) {
+		errs[i] = o.each(ctx, of, selection, func(obj watchers.Object) {
 			if x := o.take(of, obj); x.object != nil || len(x.uses) > 0 {
-				k.objects = append(k.objects, x)
+				parts[i].objects = append(parts[i].objects, x)
 			}
-		}))
+		})
+	})
+
+	for i, part := range parts {
+		k.objects = append(k.objects, part.objects...)
+		err = errors.Join(err, errs[i])
 	}
 
 	hasSome := len(k.objects) > 0 || coverage.CoveredBy(err) != nil

@@ -16,6 +16,7 @@ import (
 	"fathom/analysis/netpol"
 	"fathom/analysis/network"
 	"fathom/internal/finding"
+	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
@@ -111,13 +112,19 @@ func checkProtocols(ctx context.Context, s *rules.Facts, k *rules.Scanned, fine 
 	})
 
 	readsLeft := mostPodReads
+	var chosen []*backend
 	for _, b := range candidates {
-		if len(b.samples) > readsLeft {
-			continue
+		if len(b.samples) <= readsLeft {
+			readsLeft -= len(b.samples)
+			chosen = append(chosen, b)
 		}
-		readsLeft -= len(b.samples)
+	}
 
-		containers, last := readContainers(ctx, s.Hub, b.samples)
+	read, lookups := make([][]corev1.Container, len(chosen)), make([]watchers.Lookup, len(chosen))
+	run.Each(context.Background(), s.Hub.ListsAtOnce(), chosen, func(i int, b *backend) { read[i], lookups[i] = readContainers(ctx, s.Hub, b.samples) })
+
+	for i, b := range chosen {
+		containers, last := read[i], lookups[i]
 		if last.Unknown() {
 			k.Verdicts[b.ID()] = rules.Versioned{Verdict: rules.UnknownWithout(watchers.GapOf("pods", last.Err)), Version: b.ResourceVersion}
 		}

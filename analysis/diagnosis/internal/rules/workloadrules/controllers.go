@@ -3,6 +3,7 @@ package workloadrules
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -11,6 +12,7 @@ import (
 	"fathom/analysis/diagnosis/internal/rules/podrules"
 	"fathom/analysis/diagnosis/internal/rules/statusrules"
 	"fathom/internal/finding"
+	"fathom/internal/run"
 	"fathom/watchers"
 	"fathom/watchers/kinds"
 )
@@ -46,18 +48,24 @@ func hasReplicas(o *unstructured.Unstructured) bool {
 func failingControllers(ctx context.Context, s *rules.Facts, controllers []*rules.Suspect) (found []*rules.Suspect) {
 	indexes := map[string]*rules.Index{}
 	for _, x := range controllers {
-		j := indexes[x.Namespace]
-		if j == nil {
-			j = rules.NewIndex(s.Hub)
-			indexes[x.Namespace] = j
-			for _, of := range []watchers.Query{{GVR: kinds.Pods()}, {GVR: kinds.ReplicaSets()}, {GVR: kinds.StatefulSets()}, {GVR: kinds.Events(), Fields: "type=Warning"}} {
-				of.Namespace = x.Namespace
-				rows, _ := j.ReadFirstPage(ctx, s.Hub, of) // without them, its own word counts
-				for _, r := range rows {
-					j.Insert(r)
-				}
+		if indexes[x.Namespace] == nil {
+			indexes[x.Namespace] = rules.NewIndex(s.Hub)
+		}
+	}
+
+	run.Each(context.Background(), s.Hub.ListsAtOnce(), slices.Collect(maps.Keys(indexes)), func(_ int, namespace string) {
+		j := indexes[namespace]
+		for _, of := range []watchers.Query{{GVR: kinds.Pods()}, {GVR: kinds.ReplicaSets()}, {GVR: kinds.StatefulSets()}, {GVR: kinds.Events(), Fields: "type=Warning"}} {
+			of.Namespace = namespace
+			rows, _ := j.ReadFirstPage(ctx, s.Hub, of) // without them, its own word counts
+			for _, r := range rows {
+				j.Insert(r)
 			}
 		}
+	})
+
+	for _, x := range controllers {
+		j := indexes[x.Namespace]
 		id := x.Of.NameOf(x)
 		worst := worstFaultOwnedBy(j, id, &s.Clock)
 		if worst == nil {
