@@ -54,7 +54,7 @@ help:
 	@echo 'make real-node    get kubelet, containerd, runc and busybox for `fathom-sandbox up --real-node`'
 	@echo 'make proof        comparisons with other software, and every package raced; PROOF=NAME runs one test, or a group of test/proof/groups.txt'
 	@echo 'make soak         random keys for an hour, or for SOAK'
-	@echo 'make bench        Go benchmarks, 50,000 and 150,000 pods, 1,000,000 etcd keys, and make latency; BENCH=NAME runs one'
+	@echo 'make bench        Go benchmarks, every view, 50,000 and 150,000 pods, 1,000,000 etcd keys, and make latency; BENCH=NAME runs one'
 	@echo 'make latency      the scenarios of test/e2e that have limits on time, held to them'
 	@echo 'make screenshots  regenerate docs/screenshots from a real run'
 
@@ -171,6 +171,7 @@ check:
 	cd test/proof/gitops && $(GO) vet ./... && $(LARGE_HEAP) ../../../bin/staticcheck ./...
 
 # See docs/dev/performance.md. SCALE has the clusters of TestScale as NODES/PODS, and KEYS the sizes of TestScaleKeys.
+# SEED draws the cluster of TestScaleViews, and ROWS selects its rows.
 SCALE ?= 1000/50000 5000/150000
 KEYS ?= 1000000
 

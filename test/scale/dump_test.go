@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"testing"
 	"time"
 
 	"fathom/test/kit/testcluster"
@@ -23,17 +22,6 @@ type dumps struct {
 	API, Archive, Kubectl loading
 
 	Writing, WritingCPU, KubectlWriting time.Duration
-}
-
-// TestScaleDumps measures only dumps.
-func TestScaleDumps(t *testing.T) {
-	r := &scaleRun{t: t, f: figures{Nodes: *scaleNodes, Pods: *scalePods}}
-	if !r.cluster() {
-		return
-	}
-
-	r.measureDumps()
-	judge(t, r.dumpLines()...)
 }
 
 // measureDumps leaves out a big cluster, for whose pods kubectl needs more memory than the machine has left.

@@ -72,16 +72,27 @@ func serveLogs(t *testing.T, log simulatedLog) string {
 		return true
 	})
 
-	var pods []string
-	for i := range searchedContainers {
-		pods = append(pods, fmt.Sprintf(`{"apiVersion":"v1","kind":"Pod","spec":{"nodeName":"n","containers":[{"name":"app"}]},
-			"metadata":{"name":"web-%d","uid":"%[1]d","namespace":"default","labels":{"app":"web"}},"status":{"phase":"Running"}}`, i))
-		server.Set(fmt.Sprint("/api/v1/namespaces/default/pods/web-", i), pods[i])
+	pods := loggingPods()
+	for i, pod := range pods {
+		server.Set(fmt.Sprint("/api/v1/namespaces/default/pods/web-", i), pod)
 	}
-	server.Set("/api/v1/namespaces/default/pods",
-		`{"apiVersion":"v1","kind":"PodList","metadata":{"resourceVersion":"1"},"items":[`+strings.Join(pods, ",")+`]}`)
+	server.Set("/api/v1/namespaces/default", `{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"default"}}`)
+	server.Set("/api/v1/namespaces/default/pods", podList(pods))
 
 	return testapi.Kubeconfig(t, t.TempDir(), "logs", server.URL, `{"token":"x"}`)
+}
+
+func loggingPods() (pods []string) {
+	for i := range searchedContainers {
+		pods = append(pods, fmt.Sprintf(`{"apiVersion":"v1","kind":"Pod","spec":{"nodeName":"n","containers":[{"name":"app"}]},
+			"metadata":{"name":"web-%d","uid":"%[1]d","namespace":"default","labels":{"app":"web"},"creationTimestamp":"2026-01-01T00:00:00Z"},
+			"status":{"phase":"Running"}}`, i))
+	}
+	return pods
+}
+
+func podList(pods []string) string {
+	return `{"apiVersion":"v1","kind":"PodList","metadata":{"resourceVersion":"1"},"items":[` + strings.Join(pods, ",") + `]}`
 }
 
 func TestScaleLogSearch(t *testing.T) {

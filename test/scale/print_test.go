@@ -6,7 +6,6 @@ import (
 	"os/exec"
 	"strings"
 	"syscall"
-	"testing"
 	"time"
 
 	"fathom/test/kit/testcluster"
@@ -24,17 +23,6 @@ const (
 
 // noKubelets is how an audit of the generated nodes ends, after it has written its whole report.
 const noKubelets = "fathom: the audit is incomplete: could not read all kubelets (address not allowed)\n"
-
-// TestScalePrint measures only the analyses: how long printing takes, and what the overview costs.
-func TestScalePrint(t *testing.T) {
-	r := &scaleRun{t: t, f: figures{Nodes: *scaleNodes, Pods: *scalePods}}
-	if !r.cluster() {
-		return
-	}
-	r.prints()
-	r.overview()
-	judge(t, append(r.printLines(gate[int64](auditMemory)), r.overviewLines()...)...)
-}
 
 // prints prints the pods and the analyses in turns, so that all meet the same machine.
 func (r *scaleRun) prints() {

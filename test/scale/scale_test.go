@@ -110,17 +110,6 @@ func TestScaleAnswers(t *testing.T) {
 	r.answers()
 }
 
-// TestScaleOverview measures only what the overview costs, on the cluster of -scale.dir.
-func TestScaleOverview(t *testing.T) {
-	if *scaleDir == "" {
-		t.Skip("-scale.dir names no sandbox that carries its load")
-	}
-	r := &scaleRun{t: t, c: testcluster.At(t, *scaleDir)}
-	r.f.Pods = r.count()
-	r.overview()
-	judge(t, r.overviewLines()...)
-}
-
 type scaleRun struct {
 	t   *testing.T
 	c   *testcluster.Cluster
