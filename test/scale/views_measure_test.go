@@ -174,8 +174,8 @@ const idleKey = "\x1b[24;8~"
 // The idle key covers only the first rows of the focused pane. What goes on after them shows in a frame's corner, or in a pane.
 var (
 	cornerState  = regexp.MustCompile(`─ \S [^─]*─╮`)
-	finalState   = regexp.MustCompile(`^─ \S (live|saved state|waiting)`) // a log waits for its kubelet
-	progressText = regexp.MustCompile(`loading…|still reading|Esc to stop`)
+	finalState   = regexp.MustCompile(`^─ \S (live|saved state|waiting)`)       // a log waits for its kubelet
+	progressText = regexp.MustCompile(`loading…|still reading|Esc to stop[^.]`) // with a full stop, it is an instruction
 )
 
 func isStillLoading(screen string) bool {
