@@ -2,6 +2,7 @@ package thrift
 
 import (
 	"os"
+	"runtime"
 	"runtime/debug"
 	"sync/atomic"
 )
@@ -10,12 +11,20 @@ var isBrief atomic.Bool
 
 // ExitsSoon is for a command that writes one answer and exits. It collects garbage seldom, and returns no memory.
 func ExitsSoon() {
-	isBrief.Store(true)
-
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(whileBrief(0))
+	if !isBrief.Swap(true) && os.Getenv("GOGC") == "" {
+		retune(struct{}{})
 	}
 }
 
-// whileBrief returns the collector's target for a live heap. A small one gets the room that lists get, and a large one half of its size.
-func whileBrief(live uint64) int { return int(min(listGC, max(calmGC, 100*listGarbage/max(live, 1)))) }
+// retune runs again after each collection, because the heap also grows while no hub looks at it, as when a dump is opened.
+func retune(struct{}) {
+	debug.SetGCPercent(whileBrief(liveHeap()))
+	runtime.AddCleanup(new(*int), retune, struct{}{})
+}
+
+// whileBrief returns the collector's target for a live heap: listGC for a small one, down to calmGC for a large one.
+func whileBrief(live uint64) int {
+	const garbage = 36 << 20
+
+	return int(min(listGC, max(calmGC, 100*garbage/max(live, 1))))
+}

@@ -100,7 +100,7 @@ func (t *Keeper) ListCounter() func(n int) {
 func (t *Keeper) tune(what *bool, is bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if os.Getenv("GOGC") != "" {
+	if isBrief.Load() || os.Getenv("GOGC") != "" {
 		return
 	}
 	if !t.listing {
@@ -123,8 +123,6 @@ const (
 // target returns the collector's target. The caller holds the lock.
 func (t *Keeper) target(live uint64) int {
 	switch {
-	case isBrief.Load():
-		return whileBrief(live)
 	case t.listing && (live < smallHeap || time.Since(t.began) >= longList):
 		return whileListing(live)
 	case t.changing:
