@@ -17,7 +17,7 @@ func (one *proposal) skipIfTooDeep(what string, o *unstructured.Unstructured) bo
 		return false
 	}
 
-	one.isUnread = true
+	one.isUnread, one.isTooDeep = true, true
 	one.rejections = []rejection{{why: fmt.Sprintf("No forecast, because the %s is nested more than %d levels deep.", what, maxNesting)}}
 
 	return true

@@ -31,5 +31,12 @@ func TestDeepObjectsGetNoForecast(t *testing.T) {
 		if got != c.want {
 			t.Errorf("%+v: got %q", c, got)
 		}
+
+		// The role view may not read a custom resource either, but that excuse must not let this one pass.
+		plan := &Plan{}
+		plan.noteUnseen(proposer.all[0])
+		if isIncomplete := len(plan.unjudged) == 1; isIncomplete != (c.want != "") {
+			t.Errorf("%+v: unjudged %v, unknown %v", c, plan.unjudged, plan.unknown)
+		}
 	}
 }

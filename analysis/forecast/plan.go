@@ -88,7 +88,7 @@ func (plan *Plan) noteUnseen(one *proposal) {
 
 	switch {
 	case !one.isUnread && !one.isPresumed:
-	case coverage.IsWithheldFromView(one.Of.GVR.GroupResource()):
+	case !one.isTooDeep && coverage.IsWithheldFromView(one.Of.GVR.GroupResource()):
 		plan.unknown = append(plan.unknown, one.Of.GVR.Resource)
 	default:
 		plan.unjudged = append(plan.unjudged, one.name)

@@ -79,6 +79,7 @@ type proposal struct {
 
 	isUnknownKind     bool
 	isUnread          bool // and so left out
+	isTooDeep         bool // which is why it is unread
 	isPresumed        bool // unread, but taken to be new or, for a deletion, to be like its manifest
 	isDryRunForbidden bool
 	isRepeated        bool

@@ -31,6 +31,7 @@ type Tracer struct {
 	indexed int // how many policies it has
 
 	asked          sets.Set[queryKey]
+	hasMore        sets.Set[queryKey] // those of which only the first page was read
 	allNamespaces  bool
 	sampled        sets.Set[kinds.ObjectName] // Services with more pods than were read
 	hasManyProxies bool                       // more than one page, so each node's is read by itself
@@ -46,7 +47,7 @@ type queryKey struct{ resource, namespace, labels, fields string }
 func NewTracer(r watchers.Reader) *Tracer {
 	return &Tracer{
 		lists: lists{Lists: scan.Lists{Reader: r, Now: r.Now()}, once: map[string]listing{}},
-		asked: sets.New[queryKey](), sampled: sets.New[kinds.ObjectName](), templates: map[string][]backendWorkload{},
+		asked: sets.New[queryKey](), hasMore: sets.New[queryKey](), sampled: sets.New[kinds.ObjectName](), templates: map[string][]backendWorkload{},
 	}
 }
 
@@ -73,7 +74,10 @@ func (t *Tracer) add(responses []response) (more bool) {
 	for _, r := range responses {
 		if t.isFirst(keyOf(r.query)) {
 			t.current = nil
-			more = t.lists.add(r).More > 0 || more
+			if t.lists.add(r).More > 0 {
+				t.hasMore.Insert(keyOf(r.query))
+				more = true
+			}
 		}
 	}
 
@@ -178,10 +182,6 @@ func backendQueries(s *service) []watchers.Query {
 // readBackends accepts nil. It releases the lock while it waits, so that traces to different Services do not wait for each other.
 func (t *Tracer) readBackends(ctx context.Context, s *service) {
 	queries := t.unasked(backendQueries(s))
-	if len(queries) == 0 {
-		return
-	}
-
 	fetchUnlocked := func() []response {
 		t.mu.Unlock()
 		defer t.mu.Lock()
@@ -189,8 +189,15 @@ func (t *Tracer) readBackends(ctx context.Context, s *service) {
 		return t.lists.fetch(ctx, queries...)
 	}
 
-	if t.add(fetchUnlocked()) {
+	if len(queries) > 0 {
+		t.add(fetchUnlocked())
+	}
+
+	// Another Service with the same selector may have read the pods.
+	isSample := slices.ContainsFunc(backendQueries(s), func(q watchers.Query) bool { return t.hasMore.Has(keyOf(q)) })
+	if isSample && !t.sampled.Has(s.name()) {
 		t.sampled.Insert(s.name())
+		t.current = nil
 	}
 }
 

@@ -60,3 +60,12 @@ func TestHolesDoNotHideEvents(t *testing.T) {
 		}
 	}
 }
+
+func TestWrittenOutHoleDoesNotHideEvents(t *testing.T) {
+	name := testaudit.File(t, strings.Repeat("\x00", mostForeignBytes+1<<20)+"\n"+ada+"\n"+bob)
+
+	events := 0
+	if _, err := (Log{Files: []string{name}}).Read(t.Context(), Options{}, func(*Event) { events++ }); err != nil || events != 2 {
+		t.Errorf("%d events, %v", events, err)
+	}
+}

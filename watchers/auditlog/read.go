@@ -27,7 +27,9 @@ const (
 	// mostForeignLines and mostForeignBytes are how far a file is searched for its first event.
 	mostForeignLines = 5000
 	mostForeignBytes = 64 << 20
-	mostExpansion    = 1000
+	// mostHoleBytes is how many NUL bytes may precede it. Compressing or copying a log writes out the hole that copytruncate has left.
+	mostHoleBytes = 2 << 30
+	mostExpansion = 1000
 )
 
 // Options select what [Log.Read] reads.
@@ -122,6 +124,10 @@ func (r *reader) open(name string) (*openFile, error) {
 	}
 
 	start, err := file.Seek(0, unix.SEEK_DATA)
+	if errors.Is(err, unix.ENXIO) && info.Size() > 0 { // all of it is a hole
+		_ = file.Close() // it was only read
+		return nil, whyNoEvents(name, make([]byte, min(info.Size(), 64)))
+	}
 	if err != nil || start >= info.Size() { // it had no data, or the file system does not know
 		start = 0
 	}
@@ -152,17 +158,23 @@ var (
 // eventSearch reads a file, and fails with errNoEvent if its first event comes too late.
 type eventSearch struct {
 	file  io.Reader
-	read  int64
+	hole  int64 // leading NUL bytes
+	read  int64 // after them
 	found bool
 }
 
 func (s *eventSearch) Read(p []byte) (int, error) {
-	if !s.found && s.read >= mostForeignBytes {
+	isTooLate := s.read >= mostForeignBytes || s.hole >= mostHoleBytes
+	if !s.found && isTooLate {
 		return 0, errNoEvent
 	}
 
 	n, err := s.file.Read(p)
-	s.read += int64(n)
+	if s.read == 0 && bytes.Count(p[:n], []byte{0}) == n {
+		s.hole += int64(n)
+	} else {
+		s.read += int64(n)
+	}
 
 	return n, err
 }
