@@ -58,6 +58,7 @@ func swept(t *testing.T, objects ...string) readings {
 				r.object(t.Context(), o)
 			}
 		}
+		r.named = r.configNames()
 		s[r.kind] = scan.Result[reading]{Resource: served[kind], Found: r.reading, At: r.at}
 		delete(byKind, kind)
 	}
