@@ -23,11 +23,29 @@ import (
 type said struct {
 	UID, Kind, Namespace, Name, Verdict    string
 	Why, Summary, Problem, Parts, CausedBy string
+
+	Ready, Status json.RawMessage // their types differ between kinds
 }
 
 func (s said) id() string { return s.Namespace + " " + s.Kind + "/" + s.Name }
 
 func (s said) isFault() bool { return s.Verdict == "down" || s.Verdict == "degraded" }
+
+// isUnready reports whether a pod or a workload lacks ready containers or pods, which the filter !ok keeps beside the faults.
+func (s said) isUnready() bool {
+	var ready, desired int
+	_, _ = fmt.Sscanf(string(s.Ready), `"%d/%d"`, &ready, &desired) // other kinds have no such ratio
+
+	switch s.Kind {
+	case "Pod":
+		lacksContainers := ready < desired && string(s.Status) != `"Completed"`
+		return lacksContainers || string(s.Status) == `"Terminating"`
+	case "Deployment", "ReplicaSet", "StatefulSet", "DaemonSet":
+		return ready < desired
+	default:
+		return false
+	}
+}
 
 // testOneVerdict compares what its own list says of each object with what all other views say.
 func testOneVerdict(t *testing.T, conn *cluster.Cluster) {
@@ -66,7 +84,7 @@ func testOneVerdict(t *testing.T, conn *cluster.Cluster) {
 			o.Kind = r.Kind
 			own[o.id()] = o
 			count[o.Verdict]++
-			if listed := slices.ContainsFunc(problems, func(p said) bool { return p.UID == o.UID }); listed != o.isFault() {
+			if listed := slices.ContainsFunc(problems, func(p said) bool { return p.UID == o.UID }); listed != (o.isFault() || o.isUnready()) {
 				t.Errorf("%s %s is %s, and among the rows with a problem: %v", o.Kind, o.Name, o.Verdict, listed)
 			}
 			checkPreview(t, cat, pane.Object{GVR: r.GVR(), Kind: r.Kind, Namespace: o.Namespace, Name: o.Name, UID: o.UID}, o)
