@@ -1,7 +1,6 @@
 package house
 
 import (
-	"bytes"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -11,19 +10,20 @@ import (
 	"fathom/test/kit/testdocs"
 )
 
-// A package says what it is for, and has its line in CONTRIBUTING.md.
+// A package's comment is its only description: CONTRIBUTING.md lists just the top level.
 func TestPackagesAreDescribed(t *testing.T) {
-	guide, err := os.ReadFile("../../CONTRIBUTING.md")
-	if err != nil {
-		t.Fatal(err)
-	}
 	for _, p := range packages(t) {
-		name := strings.TrimPrefix(p.ImportPath, "fathom/")
-		if len(p.GoFiles) > 0 && p.Doc == "" {
-			t.Errorf("%s has no package comment that says what it is for", name)
+		if len(p.GoFiles) == 0 {
+			continue // go list reads no comment from tests
 		}
-		if !strings.HasPrefix(name, "test/") && !bytes.Contains(guide, []byte("`"+name+"`")) {
-			t.Errorf("%s has no line in CONTRIBUTING.md", name)
+
+		start := "Package " + p.Name + " "
+		if p.Name == "main" {
+			start = "Command "
+		}
+
+		if !strings.HasPrefix(p.Doc, start) {
+			t.Errorf("%s needs a package comment that begins with %q and says what it is for", p.ImportPath, start)
 		}
 	}
 }

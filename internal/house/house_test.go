@@ -15,6 +15,7 @@ import (
 // pkg is what `go list -json` tells of a package.
 type pkg struct {
 	ImportPath string
+	Name       string
 	Imports    []string
 	Dir, Doc   string
 	GoFiles    []string
@@ -76,7 +77,7 @@ func ruleFor(path string) string {
 
 func packages(t *testing.T) []pkg {
 	t.Helper()
-	cmd := exec.Command("go", "list", "-json=ImportPath,Imports,Dir,Doc,GoFiles", "fathom/...")
+	cmd := exec.Command("go", "list", "-json=ImportPath,Name,Imports,Dir,Doc,GoFiles", "fathom/...")
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
