@@ -103,7 +103,7 @@ func tasksTotal() string {
 		ours, theirs = ours+len(typed(t.fathomKeys())), theirs+len(typed(t.k9s))
 	}
 
-	return fmt.Sprintf("[%d tasks](../../test/e2e/tasks_test.go) take %d keys in fathom and %d in k9s", len(tasks), ours, theirs)
+	return fmt.Sprintf("%d tasks take %d keys in fathom and %d in k9s", len(tasks), ours, theirs)
 }
 
 // No task takes more keys than in k9s, but for one where fathom asks and k9s does not. The document for those who know k9s says how many.
