@@ -41,6 +41,10 @@ func extendsAPIServer(r cluster.Resource) bool {
 // The namespace "" stands for admission webhooks and aggregated APIs. It records the gaps in the context's ledger.
 func Checks(ctx context.Context, hub *watchers.Hub, namespaces []string, comparison *Comparison) (all []Check) {
 	own := engine.New(hub)
+	if len(namespaces) > rules.FewNamespaces {
+		comparison = new(*comparison)
+		comparison.Routes = &network.SharedRoutes{}
+	}
 
 	var mu sync.Mutex
 	run.Each(ctx, rules.FewNamespaces, namespaces, func(_ int, namespace string) {

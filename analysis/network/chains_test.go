@@ -46,3 +46,25 @@ func TestTracesDoNotWaitForEachOther(t *testing.T) {
 		}
 	})
 }
+
+func TestServicesThatShareManyPodsAreAllSampled(t *testing.T) {
+	hosts := []string{"ledger", "ledger-headless"}
+
+	var objects []string
+	for _, host := range hosts {
+		objects = append(objects, object("v1", "Service", "shop/"+host, "spec: {clusterIP: None, selector: {app: ledger}, ports: [{port: 80}]}"))
+	}
+	for i := range 201 { // one more than a sample
+		objects = append(objects, running(fmt.Sprint("shop/ledger-", i, " labels: {app: ledger}"), "n1", fmt.Sprint("10.9.0.", i+1), ""))
+	}
+
+	tracer := NewTracer(origin(t, objects...).Hub(t))
+	client := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "web"}}
+
+	for _, host := range hosts {
+		tracer.Trace(t.Context(), client, host, "80")
+		if !tracer.sampled.Has(serviceName("shop", host)) {
+			t.Errorf("the unread pods of %s would count as addresses outside the cluster", host)
+		}
+	}
+}

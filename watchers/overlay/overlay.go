@@ -156,11 +156,15 @@ func (o *Origin) listOwn(opt watchers.ListOptions) (page watchers.Page, err erro
 		candidates = slices.Values([]types.NamespacedName{{Namespace: opt.Namespace, Name: name}})
 	}
 
-	for _, id := range slices.SortedFunc(candidates, byName) {
-		if own[id] == nil || !watchers.Selects(opt.Namespace, id.Namespace) {
-			continue
+	var present []types.NamespacedName
+	for id := range candidates {
+		if own[id] != nil && watchers.Selects(opt.Namespace, id.Namespace) {
+			present = append(present, id)
 		}
+	}
+	slices.SortFunc(present, byName)
 
+	for _, id := range present {
 		if isSelected, err := matches(own[id]); err != nil {
 			return page, err
 		} else if isSelected {
@@ -187,17 +191,11 @@ func (o *Origin) withoutCovered(gvr schema.GroupVersionResource, items [][]byte)
 	})
 }
 
+var onlyName = encoded.Only(1, 3) // the name and the namespace
+
 func nameOf(item []byte) types.NamespacedName {
-	const name, namespace = 1, 3 // fields of ObjectMeta
-
-	if encoded.IsJSON(item) {
-		var object struct{ Metadata types.NamespacedName }
-		_ = json.Unmarshal(item, &object) // the reader reports what cannot be decoded
-		return object.Metadata
-	}
-
-	meta := encoded.BytesField(encoded.Unwrap(item), encoded.Metadata)
-	return types.NamespacedName{Namespace: string(encoded.BytesField(meta, namespace)), Name: string(encoded.BytesField(meta, name))}
+	meta, _ := onlyName.DecodeMetadata(item) // the reader reports what cannot be decoded
+	return types.NamespacedName{Namespace: meta.Namespace, Name: meta.Name}
 }
 
 // Follow implements [watchers.Origin].

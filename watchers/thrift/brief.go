@@ -24,7 +24,7 @@ func retune(struct{}) {
 
 // whileBrief returns the collector's target for a live heap: listGC for a small one, down to calmGC for a large one.
 func whileBrief(live uint64) int {
-	const garbage = 36 << 20
+	const garbage = 24 << 20
 
 	return int(min(listGC, max(calmGC, 100*garbage/max(live, 1))))
 }

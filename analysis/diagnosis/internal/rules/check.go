@@ -3,6 +3,7 @@ package rules
 import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"fathom/analysis/network"
 	"fathom/internal/finding"
 	"fathom/watchers/kinds"
 )
@@ -51,6 +52,9 @@ type Comparison struct {
 	Limits bool
 	// Secrets may be read, to learn their keys.
 	Secrets sets.Set[kinds.ObjectName]
+
+	// Routes belong to one of the states. They are nil unless many of its namespaces are diagnosed.
+	Routes *network.SharedRoutes
 }
 
 // PodsRefused is the cause of a workload whose pods admission rejects.

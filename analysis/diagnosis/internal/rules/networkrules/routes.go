@@ -43,8 +43,13 @@ func judgeRoutes(ctx context.Context, s *rules.Facts, k *rules.Scanned, of kinds
 		return
 	}
 
+	var shared *network.SharedRoutes
+	if s.Comparison != nil {
+		shared = s.Comparison.Routes
+	}
+
 	tracked, ledger := coverage.Track(ctx)
-	diagnoses := network.Diagnose(tracked, s.Hub, of, s.Namespace)
+	diagnoses := shared.Diagnose(tracked, s.Hub, of, s.Namespace)
 
 	for _, gap := range ledger.Gaps() { // a tenant is not warned of IngressClasses or shared Gateways
 		if s.Namespace == "" || gap.Level != coverage.Forbidden || gap.Resource == kinds.EndpointSlices().GroupResource().String() {
