@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
+	"os"
 	"path/filepath"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -76,13 +77,31 @@ func (l *Log) readRequest(at location) (*pb.InternalRaftRequest, error) {
 	return request, nil
 }
 
+// transaction has the puts of the entry that begins at an offset of a file.
+type transaction struct {
+	file   *os.File
+	offset int64
+	puts   []*pb.PutRequest
+}
+
+// readValue keeps the last transaction of several puts, because its values are mostly asked for in turn, and each needs all of it decoded.
 func (l *Log) readValue(at location) ([]byte, error) {
+	if last := l.lastBatch.Load(); last != nil && last.file == l.files[at.file] && last.offset == at.offset {
+		return bytes.Clone(last.puts[at.put].GetValue()), nil
+	}
+
 	request, err := l.readRequest(at)
 	if err != nil {
 		return nil, err
 	}
 
-	return putsOf(asTxn(request))[at.put].GetValue(), nil
+	puts := putsOf(asTxn(request))
+	if len(puts) == 1 {
+		return puts[0].GetValue(), nil
+	}
+
+	l.lastBatch.Store(&transaction{l.files[at.file], at.offset, puts})
+	return bytes.Clone(puts[at.put].GetValue()), nil
 }
 
 // asTxn returns a request that writes keys as a transaction, and nil for any other.

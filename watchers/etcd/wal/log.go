@@ -17,6 +17,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"go.etcd.io/etcd/client/pkg/v3/fileutil"
@@ -33,7 +34,7 @@ type Options struct {
 	Progress func(done, total int64) // in bytes
 }
 
-// Log is an index of the newest committed entries that have no gap between them. It is immutable.
+// Log is an index of the newest committed entries that have no gap between them. It is safe for concurrent use.
 type Log struct {
 	// Gap says why earlier entries in the files are left out. It is empty if none are.
 	Gap string
@@ -43,6 +44,8 @@ type Log struct {
 	entries []entry
 	terms   []termStart
 	keys    []string // by keyID
+
+	lastBatch atomic.Pointer[transaction] // see readValue
 }
 
 // termStart is the first entry of a term.
