@@ -49,6 +49,7 @@ func TestDocumentationIsAccurate(t *testing.T) {
 		"trusted-ca-file", "client-cert-auth", "enable-network-policy", "run-firewall", // etcd, network plugins
 		"is-upgrade", "dry-run", "validate", "include-crds", "force-replace", // Helm
 		"config-file", "data-dir", // etcd, k0s
+		"quota-backend-bytes", "metrics", // etcd
 		"audit-log-path", "etcd-servers", // kube-apiserver
 		"show-only"} // helm
 	for _, page := range testdocs.Pages(t) {

@@ -8,11 +8,13 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
+	apiextensionsv1 "k8s.io/apiextensions-api/pkg/apis/apiextensions/v1"
 
 	"fathom/test/kit/realistic"
 	"fathom/test/kit/testactions"
@@ -170,9 +172,28 @@ func (r *viewsRun) liveCluster() *testcluster.Cluster {
 	r.putPlainKeys(client)
 	r.commit(client, services) // last, or the API server warns of each whose IPAddress it has not seen yet
 
+	r.awaitDiscovery()
 	r.warmCaches()
 	r.note("loaded the sandbox")
 	return r.c
+}
+
+// awaitDiscovery waits for the last CRD. Otherwise the dump may lack kinds that later rows see.
+func (r *viewsRun) awaitDiscovery() {
+	testcluster.Eventually(r.t, rowTimeout, "the discovery of all CRDs", func() error {
+		served, err := r.c.KubectlCommand("api-resources", "-o", "name").Output()
+		if err != nil {
+			return err
+		}
+
+		names := strings.Fields(string(served))
+		for _, o := range r.generated().Objects {
+			if crd, ok := o.(*apiextensionsv1.CustomResourceDefinition); ok && !slices.Contains(names, crd.Name) {
+				return fmt.Errorf("%s is not served", crd.Name)
+			}
+		}
+		return nil
+	})
 }
 
 // warmCaches has the API server start its cache for each custom kind, and the clients fill theirs.
