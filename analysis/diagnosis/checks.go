@@ -8,6 +8,7 @@ import (
 
 	"fathom/analysis/diagnosis/internal/engine"
 	"fathom/analysis/diagnosis/internal/rules"
+	"fathom/analysis/diagnosis/internal/rules/workloadrules"
 	"fathom/analysis/network"
 	"fathom/cluster"
 	"fathom/internal/coverage"
@@ -93,3 +94,6 @@ func awaitChecks(ctx context.Context, group *run.Group, s *Subscription) []Check
 		}
 	}
 }
+
+// JudgesVariable reports whether one of the [Checks] can depend on the literal value of an environment variable.
+func JudgesVariable(name, value string) bool { return workloadrules.JudgesVariable(name, value) }

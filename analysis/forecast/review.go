@@ -2,11 +2,13 @@ package forecast
 
 import (
 	"context"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"fathom/analysis/change"
+	"fathom/analysis/diagnosis"
 	"fathom/analysis/forecast/internal/projection"
 	"fathom/internal/coverage"
 	"fathom/internal/diff/edits"
@@ -97,12 +99,27 @@ func (c *comparer) isSettledByPods(f Finding) bool {
 // routineFields change with every release. The rules find a Service that selects one of these labels without a comparison.
 var routineFields = []string{"spec.template.metadata.annotations", ".imagePullPolicy", "helm.sh/chart", "app.kubernetes.io/version"}
 
-// showsOnlyInPods spares the usual rollout, of an image or by a restart, two diagnoses that cannot differ.
+// showsOnlyInPods spares the usual rollout, of an image, of a version in a variable or by a restart, two diagnoses that cannot differ.
 func showsOnlyInPods(c change.Change) bool {
 	isJudged := func(e edits.Edit) bool {
 		isRoutine := func(part string) bool { return strings.Contains(e.Field(), part) }
-		return !strings.HasSuffix(e.Field(), ".image") && !slices.ContainsFunc(routineFields, isRoutine)
+		return !strings.HasSuffix(e.Field(), ".image") && !slices.ContainsFunc(routineFields, isRoutine) && !isUnjudgedValue(e)
 	}
 
 	return c.Of.GVR.Group == "apps" && c.Before != nil && c.After != nil && !slices.ContainsFunc(editsOf(c), isJudged)
+}
+
+// literalValue matches the field with the value of an environment variable.
+var literalValue = regexp.MustCompile(`^spec\.template\.spec\.(?:containers|initContainers)\[[^]]+\]\.env\[([^]]+)\]\.value$`)
+
+// isUnjudgedValue reports whether an edit only replaces one value of a variable that no rule looks at by another.
+func isUnjudgedValue(e edits.Edit) bool {
+	field := literalValue.FindStringSubmatch(e.Field())
+	was, wasText := e.Was.(string)
+	is, isText := e.Is.(string)
+	if field == nil || !wasText || !isText {
+		return false
+	}
+
+	return !diagnosis.JudgesVariable(field[1], was) && !diagnosis.JudgesVariable(field[1], is)
 }

@@ -120,11 +120,14 @@ func WishesAmbient(pod, namespace metav1.Object) bool {
 	return cmp.Or(pod.GetLabels()[label], namespace.GetLabels()[label]) == "ambient"
 }
 
+// LinkerdPolicyVariable is the environment variable that [LinkerdPolicy] reads.
+const LinkerdPolicyVariable = "LINKERD2_PROXY_INBOUND_DEFAULT_POLICY"
+
 // LinkerdPolicy returns whom the proxy of a pod admits by default, such as "all-unauthenticated", or "" if it does not say.
 func LinkerdPolicy(pod *corev1.Pod) string {
 	for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
 		for _, v := range c.Env {
-			if c.Name == "linkerd-proxy" && v.Name == "LINKERD2_PROXY_INBOUND_DEFAULT_POLICY" {
+			if c.Name == "linkerd-proxy" && v.Name == LinkerdPolicyVariable {
 				return v.Value
 			}
 		}

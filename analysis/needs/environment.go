@@ -21,14 +21,19 @@ func usesClusterDNS(spec *corev1.PodSpec) bool {
 	return clusterFirst && !spec.HostNetwork || spec.DNSPolicy == corev1.DNSClusterFirstWithHostNet
 }
 
+// BearsOnAddresses reports whether the value of an environment variable has an address, or may qualify that of another.
+func BearsOnAddresses(name, value string) bool {
+	qualifies := strings.HasSuffix(name, "PORT") || strings.HasSuffix(name, "_ENABLED")
+	return qualifies || parseAddresses(name, value) != nil
+}
+
 func environmentsOf(spec *corev1.PodSpec) (all []environment) {
 	for _, c := range slices.Concat(spec.InitContainers, spec.Containers) {
 		env := environment{from: c.EnvFrom, arguments: argumentAddresses(&c)}
 
 		for _, v := range c.Env {
 			overrides := len(c.EnvFrom) > 0 || slices.ContainsFunc(env.variables, func(w corev1.EnvVar) bool { return w.Name == v.Name })
-			qualifies := strings.HasSuffix(v.Name, "PORT") || strings.HasSuffix(v.Name, "_ENABLED")
-			if overrides || qualifies || configMapKey(v) != nil || parseAddresses(v.Name, v.Value) != nil {
+			if overrides || configMapKey(v) != nil || BearsOnAddresses(v.Name, v.Value) {
 				env.variables = append(env.variables, v)
 			}
 		}

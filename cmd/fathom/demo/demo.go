@@ -91,7 +91,7 @@ func (d *Demo) start(ctx context.Context, memberCommand []string) (err error) {
 	renewals, leasesErr := backdateLeases(values, d.Sample.Saved)
 	incident, incidentErr := stageIncident(values, d.Sample.Saved)
 	deletion, deletionErr := stageDeletion(values)
-	if err := cmp.Or(leasesErr, incidentErr, deletionErr, addRelease(values, d.Sample.Saved)); err != nil {
+	if err := cmp.Or(leasesErr, incidentErr, deletionErr, addRelease(values, d.Sample.Saved), listAPIServers(values)); err != nil {
 		return fmt.Errorf("preparing the sample's history: %w", err)
 	}
 
