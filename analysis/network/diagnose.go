@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	api "fathom/cluster"
 	"fathom/internal/coverage"
 	"fathom/internal/finding"
 	"fathom/internal/xslices"
@@ -192,7 +193,7 @@ func (l lists) readCustom(ctx context.Context, resources ...string) {
 		gvr := schema.ParseGroupResource(resource).WithVersion("v1beta1") // asking tells why discovery lacks it
 		if served, ok := known.Lookup(resource); ok {
 			gvr = served.GVR()
-		} else if !known.Incomplete && len(known.Partial) == 0 {
+		} else if !mayBeUndiscovered(known, gvr.GroupResource()) {
 			continue
 		}
 
@@ -200,6 +201,15 @@ func (l lists) readCustom(ctx context.Context, resources ...string) {
 	}
 
 	l.readAll(ctx, queries...)
+}
+
+// mayBeUndiscovered is false if only other groups have failed, as that of metrics-server often has. Asking for each absent kind would
+// have the rules run again every minute.
+func mayBeUndiscovered(known *api.Resources, resource schema.GroupResource) bool {
+	return known.Incomplete || slices.ContainsFunc(known.Partial, func(failure api.GroupFailure) bool {
+		group, _, _ := strings.Cut(failure.GroupVersion, "/")
+		return group == resource.Group || group == resource.String() // the name of a CRD in etcd that cannot be decoded
+	})
 }
 
 // mostNamesInSelector keeps a request's URL short.
