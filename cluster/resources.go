@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/discovery"
 )
@@ -181,6 +182,8 @@ func Discover(ctx context.Context, r *REST) (*Resources, error) {
 		if err != nil {
 			continue
 		}
+		// client-go takes them from a map, and another order would count as a change.
+		slices.SortFunc(l.APIResources, func(a, b metav1.APIResource) int { return strings.Compare(a.Name, b.Name) })
 		for _, x := range l.APIResources {
 			if strings.Contains(x.Name, "/") {
 				continue

@@ -2,6 +2,7 @@ package watchers
 
 import (
 	"context"
+	"reflect"
 	"slices"
 	"sync"
 	"time"
@@ -179,9 +180,9 @@ func (d *discovery) keep(known *cluster.Resources) (changed bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
-	isSame := func(a, b cluster.Resource) bool { return a.GVR() == b.GVR() }
+	isSameGroup := func(a, b cluster.GroupFailure) bool { return a.GroupVersion == b.GroupVersion }
 	if d.known != nil && known != nil {
-		changed = !slices.EqualFunc(d.known.List, known.List, isSame) || len(d.known.Partial) != len(known.Partial)
+		changed = !reflect.DeepEqual(d.known.List, known.List) || !slices.EqualFunc(d.known.Partial, known.Partial, isSameGroup)
 	}
 	if changed {
 		close(d.replaced)
