@@ -5,6 +5,8 @@ package screenshots
 import (
 	"fmt"
 	"os"
+	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -39,26 +41,33 @@ func TestRecording(t *testing.T) {
 	show(5, "goroutine 1 [running]", "1 pod, 1 node", " at revision ", "etcd 3/3")
 	write(t, "dashboard", frames[0].svg)
 
-	term.Keys("g")
-	show(3, "/registry/minions/", "5 pods, 1 node", "─ events")
+	leader := regexp.MustCompile(`leader (etcd-\d)`).FindStringSubmatch(term.WaitFor("leader etcd-"))[1]
+	killMember(t, term, leader)
+	show(4, "quorum 2/3", "process is stopped")
 
-	term.Keys("Tab")
-	term.Line("/follower")
-	term.WaitFor("2 of 3")
-	term.Keys("m")
-	show(3, "Type y to continue")
-	term.Answer("y")
-	term.WaitFor("is now the leader")
-	term.Keys("Escape")
-	term.WaitGone("2 of 3")
-	show(4, " t3 ")
+	term.Keys("Tab", "z")
+	show(5, "became leader", "✗ cut", "its peers report it disconnected")
 
-	open(":path shop/frontend postgres.data:5432", "default-deny")
+	open(":keys /registry/leases/kube-node-lease/", "worker-c3", "✓ live", "renewTime")
+	show(4, "cp-a1 *") // the mark of a key that has just changed
 
 	term.Line(":q")
 	term.WaitFor("exit=0")
 
 	write(t, "demo", animate(frames))
+}
+
+// killMember kills a child of the fathom that the terminal's shell runs.
+func killMember(t *testing.T, term *testcluster.Terminal, name string) {
+	shell := strings.TrimSpace(term.Tmux("display-message", "-p", "#{pane_pid}"))
+	fathom, err := exec.Command("pgrep", "-P", shell).Output()
+	if err != nil {
+		t.Fatalf("finding fathom: %v", err)
+	}
+
+	if err := exec.Command("pkill", "-KILL", "-P", strings.TrimSpace(string(fathom)), "-f", "demo-member "+name).Run(); err != nil {
+		t.Fatalf("killing %s: %v", name, err)
+	}
 }
 
 func write(t *testing.T, name, svg string) {
