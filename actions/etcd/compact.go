@@ -115,8 +115,8 @@ func previewCompact(ctx context.Context, c *cluster.Cluster, t actions.Target, i
 	return impact.Notes{
 		impact.Loss.Says(fmt.Sprintf("All key history from %s to revision %d will be deleted. Overwritten and deleted values will no longer be readable. Current values are unaffected. The current revision is %d, so the last %d revisions are kept.",
 			oldest, p.rev, p.now, p.now-p.rev)),
-		impact.Warning.Says("Watches and paginated lists at older revisions will fail with \"compacted\". Clients will relist, adding load on the API server."),
-		impact.Info.Says("Kubernetes does not need manual compaction: the API server compacts etcd every 5 minutes. To shrink the database file, defragment the members."),
+		impact.Warning.Says("Watches and paginated lists at older revisions will fail with \"compacted\". Their clients will list again, which adds load."),
+		impact.Info.Says("To shrink the database file, defragment the members. In a Kubernetes cluster, the API server compacts etcd every 5 minutes."),
 	}, nil
 }
 

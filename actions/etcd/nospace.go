@@ -68,7 +68,7 @@ func previewNospace(ctx context.Context, c *cluster.Cluster, t actions.Target, _
 		return nil, err
 	}
 	q := p.q
-	notes := impact.Notes{impact.Critical.Says("A database has reached its quota, so etcd and the API server are rejecting all writes; reads and deletes still work. The API server cannot recover on its own, because its compaction requires a write.")}
+	notes := impact.Notes{impact.Critical.Says("A database has reached its quota, so etcd is rejecting all writes; reads and deletes still work. If Kubernetes uses this etcd, its API server cannot recover on its own, because its compaction requires a write.")}
 	var takes time.Duration
 	full := false
 	for _, m := range q.order() {

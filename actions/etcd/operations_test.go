@@ -167,7 +167,7 @@ func testRecoverNospace(t *testing.T) {
 	if o := r.Act("etcd.disarm", "", target); o.Status != actions.Refused || !strings.Contains(o.Message, "is still too large") {
 		t.Errorf("disarmed at the quota: %+v", o)
 	}
-	testactions.WantContains(t, r.Previewed("etcd.recover-nospace", "", target), "API server are rejecting all writes", "Compact at revision 5000", WriteCheckPrefix, "size 200 MiB, quota 201 MiB")
+	testactions.WantContains(t, r.Previewed("etcd.recover-nospace", "", target), "etcd is rejecting all writes", "If Kubernetes uses this etcd", "Compact at revision 5000", WriteCheckPrefix, "size 200 MiB, quota 201 MiB")
 	o := r.Act("etcd.recover-nospace", "", target)
 	if o.Status != actions.Done || len(etcd.Alarms) != 0 || len(etcd.Keys) != 0 {
 		t.Fatalf("outcome %+v; alarms %v, keys %v", o, etcd.Alarms, etcd.Keys)

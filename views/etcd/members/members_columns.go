@@ -77,7 +77,7 @@ func (p *members) columns(env *views.Env) []list.Column {
 		count("REVISION", "revision", func(m M) uint64 { return uint64(m.Revision) }).WithPriority(9),
 		number("DB SIZE", "dbSize", func(m M) float64 { return float64(m.DBSize) }, func(m M) (string, theme.Style) {
 			return figure.Bytes(m.DBSize), theme.Default
-		}).WithWidth(9).WithPriority(3),
+		}).WithWidth(len("1023.9 KiB")).WithPriority(3),
 		number("UNUSED", "fragmentation", fragmentation, func(m M) (string, theme.Style) {
 			switch {
 			case m.DBSizeInUse == 0:
