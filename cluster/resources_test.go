@@ -23,7 +23,9 @@ func TestDiscoverKeepsItsOrder(t *testing.T) {
 	}
 
 	mux := http.NewServeMux()
-	mux.HandleFunc("/api", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"kind":"APIVersions","versions":["v1"]}`) })
+	mux.HandleFunc("/api", func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"kind":"APIVersions","versions":["v1"]}`)
+	})
 	mux.HandleFunc("/apis", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"kind":"APIGroupList"}`) })
 	mux.HandleFunc("/api/v1", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
