@@ -73,6 +73,8 @@ func etcdHealth(r *raft.Report) (theme.Style, string) {
 	text := "etcd"
 	if q.Has && q.IsCounted() {
 		text = fmt.Sprintf("etcd %d/%d", q.Healthy, q.Voters)
+	} else if r.Verdict.Cause == raft.Unreachable || r.Verdict.Cause == raft.Hung { // or it would read like an outage
+		text = "etcd member"
 	}
 
 	switch {

@@ -28,6 +28,7 @@ func TestEtcdInTheFirstLine(t *testing.T) {
 		"one of five down":  {testraft.New(5, testviews.Now).Stop(2), theme.Warn, "etcd 4/5"},
 		"slow disk":         {three().SlowDisk(1, 300*time.Millisecond), theme.Warn, "etcd 3/3 slow disk"},
 		"behind a balancer": {three().OutOfReach(2).OutOfReach(3), theme.Good, "etcd quorum"},
+		"down, uncounted":   {testraft.New(5, testviews.Now).OutOfReach(2).Stop(3), theme.Warn, "etcd member unreachable"},
 		"status denied":     {three().Deny(), theme.Good, "etcd quorum"},
 		"no quorum":         {three().LoseQuorum(), theme.Bad, "etcd no quorum"},
 		"no answer":         {testraft.New(1, testviews.Now).Stop(1), theme.Bad, "etcd unreachable"},

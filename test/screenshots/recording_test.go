@@ -43,7 +43,7 @@ func TestRecording(t *testing.T) {
 
 	leader := regexp.MustCompile(`leader (etcd-\d)`).FindStringSubmatch(term.WaitFor("leader etcd-"))[1]
 	killMember(t, term, leader)
-	show(4, "quorum 2/3", "process is stopped")
+	show(4, "quorum 2/3", "term 3", "! etcd 2/3", "process is stopped")
 
 	term.Keys("Tab", "z")
 	show(5, "became leader", "✗ cut", "its peers report it disconnected")
