@@ -23,6 +23,11 @@ var clusterInfoViews = map[string][]string{
 	"services": {"endpoints"},
 }
 
+// sumsOfPods have to be unknown for kubectl cluster-info dump, for the same reason as a node's pods.
+var sumsOfPods = []string{
+	"cpuRequestedMilli", "cpuRequestedPercent", "cpuLimitMilli", "memoryRequestedBytes", "memoryRequestedPercent", "memoryLimitBytes",
+}
+
 // fullDumpViews are compared too for dumps of all kinds, without these fields.
 var fullDumpViews = map[string][]string{
 	"statefulsets": nil, "jobs": nil, "cronjobs": nil, "configmaps": nil, "secrets": nil, "namespaces": nil, "virtualmachines": nil, "apps": nil,
@@ -70,8 +75,16 @@ func TestProofDumpRows(t *testing.T) {
 		t.Fatal(stderr)
 	}
 
-	compare := func(view string, ignored []string, dumps ...string) {
+	compare := func(view string, ignored, unknown []string, dumps ...string) {
 		live := printedRows(t, c, view, "api")
+		for _, row := range live {
+			for _, field := range unknown {
+				if row[field] != nil {
+					row[field] = json.RawMessage("null")
+				}
+			}
+		}
+
 		for _, name := range dumps {
 			t.Run(view+" of "+name, func(t *testing.T) {
 				wantSameRows(t, live, printedRows(t, c, view, filepath.Join(dir, name)), ignored)
@@ -80,11 +93,15 @@ func TestProofDumpRows(t *testing.T) {
 	}
 
 	for view, ignored := range fullDumpViews {
-		compare(view, ignored, "fathom.tar.gz", "get.yaml")
+		compare(view, ignored, nil, "fathom.tar.gz", "get.yaml")
 	}
 	for view, ignored := range clusterInfoViews {
-		compare(view, nil, "fathom.tar.gz", "get.yaml")
-		compare(view, ignored, "cluster-info", "cluster-info.txt")
+		compare(view, nil, nil, "fathom.tar.gz", "get.yaml")
+		unknown := sumsOfPods
+		if view == "pods" { // its own requests need no other object
+			unknown = nil
+		}
+		compare(view, ignored, unknown, "cluster-info", "cluster-info.txt")
 	}
 }
 
