@@ -23,8 +23,10 @@ const (
 func (j *judge) hearsay(m *Member) Hearsay {
 	var states []LinkState
 	for _, peer := range j.membersWhere(func(peer *Member) bool { return peer != m && peer.answers() }) {
-		mayBeCutOffItself := peer.Reachable && peer.LeaderID == 0
-		if !mayBeCutOffItself || !j.cannotBeSeen(m) {
+		isLeaderless := peer.Reachable && peer.LeaderID == 0
+		hasMissedQuorum := j.Quorum.Has && j.readsFailFor(peer) >= electionTime
+		mayBeCutOffItself := isLeaderless && (hasMissedQuorum || j.cannotBeSeen(m))
+		if !mayBeCutOffItself {
 			states = append(states, j.reportedLink(peer, m))
 		}
 	}

@@ -121,6 +121,10 @@ var scenarios = []scenario{
 		c.Member(2).Metrics, c.Member(2).MetricsWhy = nil, "they belong to a different member"
 	}, ""},
 	{"down behind a firewall", 3, func(c *testraft.Cluster) { c.OutOfReach(2).OutOfReach(3).Disconnect(3) }, "unreachable etcd-3"},
+	{"behind a firewall, beside a partitioned peer", 5, func(c *testraft.Cluster) { c.OutOfReach(2).Partition(3) }, "partitioned etcd-3"},
+	{"down behind a firewall, beside a partitioned peer", 5, func(c *testraft.Cluster) {
+		c.OutOfReach(2).Disconnect(2).Partition(3)
+	}, "unreachable etcd-2"},
 	{"behind grpc-proxy", 1, func(c *testraft.Cluster) { c.Listed = false }, ""},
 	{"status denied", 3, func(c *testraft.Cluster) { c.Deny() }, "status-denied etcd-1"},
 	{"status denied without a quorum", 3, func(c *testraft.Cluster) { c.StandStill(1).StandStill(2).StandStill(3).Deny() }, "no-quorum"},
