@@ -15,7 +15,7 @@ import (
 var etcdCauseWords = map[string]string{
 	raft.Elsewhere:         "other cluster",
 	raft.TwoClusters:       "cluster ID mismatch",
-	raft.Stranger:          "not a member",
+	raft.Stranger:          "not listed",
 	raft.ListsDiffer:       "lists differ",
 	raft.ClientUnreachable: "no client access",
 	raft.Unstarted:         "not joined",
@@ -58,12 +58,21 @@ func EtcdLevel(r *raft.Report) theme.Style {
 	return theme.Good
 }
 
-// IsFaultBeyondCount reports whether etcd has a fault that the count of its healthy voters does not show.
-func IsFaultBeyondCount(r *raft.Report) bool {
+// FaultBeyondCount names a fault of etcd that the count of its healthy voters does not show, or returns "".
+func FaultBeyondCount(r *raft.Report) string {
 	q := r.Quorum
-	countShowsIt := q.Has && q.IsCounted() && q.Healthy < q.Voters && r.Verdict.Health == finding.Degraded
+	hasCount := q.Has && q.IsCounted()
+	countShowsIt := hasCount && q.Healthy < q.Voters && r.Verdict.Health == finding.Degraded
+	isOfOneMember := len(r.Findings) > 0 && len(r.Findings[0].Members) == 1 && len(r.Members) > 1
 
-	return r.Verdict.Health.IsFault() && !countShowsIt
+	switch {
+	case !r.Verdict.Health.IsFault(), countShowsIt:
+		return ""
+	case isOfOneMember && !hasCount: // a bare "unreachable" would read like an outage
+		return "member " + EtcdCause(r.Verdict.Cause)
+	}
+
+	return EtcdCause(r.Verdict.Cause)
 }
 
 // etcdHealth says in the first line how etcd is doing. It names the cause of a fault that the count does not show.
@@ -73,11 +82,9 @@ func etcdHealth(r *raft.Report) (theme.Style, string) {
 	text := "etcd"
 	if q.Has && q.IsCounted() {
 		text = fmt.Sprintf("etcd %d/%d", q.Healthy, q.Voters)
-	} else if r.Verdict.Cause == raft.Unreachable || r.Verdict.Cause == raft.Hung { // or it would read like an outage
-		text = "etcd member"
 	}
 
-	switch {
+	switch fault := FaultBeyondCount(r); {
 	case r.Kine && isFault:
 		return style, "kine down"
 	case r.Kine:
@@ -88,8 +95,8 @@ func etcdHealth(r *raft.Report) (theme.Style, string) {
 		return style, "etcd unreachable"
 	case isFault && q.Lost:
 		return style, "etcd no quorum"
-	case IsFaultBeyondCount(r):
-		return style, text + " " + EtcdCause(r.Verdict.Cause)
+	case fault != "":
+		return style, text + " " + fault
 	case q.Has && !q.IsCounted():
 		return style, "etcd quorum"
 	}

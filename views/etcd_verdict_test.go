@@ -11,6 +11,7 @@ import (
 
 func TestEtcdInTheFirstLine(t *testing.T) {
 	three := func() *testraft.Cluster { return testraft.New(3, testviews.Now) }
+	uncounted := func() *testraft.Cluster { return testraft.New(5, testviews.Now).OutOfReach(2) }
 
 	split := three()
 	for _, m := range split.Members[1:] {
@@ -28,7 +29,11 @@ func TestEtcdInTheFirstLine(t *testing.T) {
 		"one of five down":  {testraft.New(5, testviews.Now).Stop(2), theme.Warn, "etcd 4/5"},
 		"slow disk":         {three().SlowDisk(1, 300*time.Millisecond), theme.Warn, "etcd 3/3 slow disk"},
 		"behind a balancer": {three().OutOfReach(2).OutOfReach(3), theme.Good, "etcd quorum"},
-		"down, uncounted":   {testraft.New(5, testviews.Now).OutOfReach(2).Stop(3), theme.Warn, "etcd member unreachable"},
+		"down, uncounted":   {uncounted().Stop(3), theme.Warn, "etcd member unreachable"},
+		"hung, uncounted":   {uncounted().Freeze(3), theme.Warn, "etcd member hung"},
+		"split, uncounted":  {uncounted().Partition(3), theme.Warn, "etcd member partitioned"},
+		"slow, uncounted":   {uncounted().SlowDisk(3, 300*time.Millisecond), theme.Warn, "etcd member slow disk"},
+		"link, uncounted":   {uncounted().CutLink(3, 4), theme.Warn, "etcd link cut"},
 		"status denied":     {three().Deny(), theme.Good, "etcd quorum"},
 		"no quorum":         {three().LoseQuorum(), theme.Bad, "etcd no quorum"},
 		"no answer":         {testraft.New(1, testviews.Now).Stop(1), theme.Bad, "etcd unreachable"},

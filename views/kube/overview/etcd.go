@@ -66,8 +66,8 @@ func (d *data) quorumLine(now time.Time) (l line, details []line) {
 
 	tolerance, briefTolerance := describeTolerance(q)
 	l.brief, l.detail = kube.JoinDotted(l.status, briefTolerance), tolerance
-	if q.Has && views.IsFaultBeyondCount(e) { // the finding's own line may have no room
-		l.detail = kube.JoinDotted(views.EtcdCause(e.Verdict.Cause), l.detail)
+	if q.Has { // the finding's own line may have no room
+		l.detail = kube.JoinDotted(views.FaultBeyondCount(e), l.detail)
 	}
 	if q.Leader != 0 {
 		l.detail = kube.JoinDotted(l.detail, "leader "+q.LeaderName)

@@ -500,6 +500,14 @@ func TestNoMemberAnswers(t *testing.T) {
 	}
 }
 
+func TestFaultOfOneUncountedMember(t *testing.T) {
+	report := testraft.New(5, testviews.Now).OutOfReach(2).Stop(3).Report()
+
+	if summary, _ := (&data{etcd: report}).quorumLine(testviews.Now); !strings.HasPrefix(summary.detail, "member unreachable · ") {
+		t.Errorf("%+v", summary)
+	}
+}
+
 // A leader whose disk hangs goes on answering with its old term.
 func TestHungMemberIsNotTicked(t *testing.T) {
 	report := testraft.New(3, testviews.Now).StandStill(1).Elect(2).Report()
