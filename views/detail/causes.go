@@ -34,13 +34,22 @@ func OfCause(c outage.Cause, width, most int) *Facts {
 	}
 }
 
+// causeAboveList gives the cause and the next step up to half of the lines. Evidence only fills up a third.
+func causeAboveList(c outage.Cause, width, height int) *Facts {
+	withoutEvidence := c
+	withoutEvidence.Evidence = nil
+	needed := len(OfCause(withoutEvidence, width, height/2).Lines)
+
+	return OfCause(c, width, max(needed, height/3))
+}
+
 // DrawCause draws the first cause on this node above a list, and returns how many lines that takes.
 func DrawCause(a draw.Area, env *views.Env) int {
 	causes := env.Causes()
 	if len(causes) == 0 || a.H() < 6 {
 		return 0
 	}
-	f := OfCause(causes[0], a.W(), a.H()/3)
+	f := causeAboveList(causes[0], a.W(), a.H())
 	h := min(len(f.Lines), a.H()/2)
 	f.Draw(a.Sub(draw.Rect{W: a.W(), H: h}), env.Theme, 0)
 	list.Rule(a, env.Theme, h, safe.Lit("objects"), safe.Lit("see :host for node details"))
