@@ -12,13 +12,13 @@ func testReadOnlyViews(t *testing.T) {
 	inOwnProcess(t, start, func(c *testcluster.Cluster) { scenario.ReadOnlyViews(t, c, false) })
 }
 
-// These views have most of the keys that change something. TestProofReadOnlyViews presses those of all views.
+// One view each for workloads, secrets and etcd. TestProofReadOnlyViews presses those of all views.
 func TestEveryKeyInReadOnlyMode(t *testing.T) {
 	start := func(t *testing.T) *testcluster.Cluster {
 		return use(t, withCanaries, testcluster.Last) // it kills the controllers
 	}
 
 	inOwnProcess(t, start, func(c *testcluster.Cluster) {
-		scenario.ReadOnlyKeysIn(t, c, "pods", "deployments", "secrets", "nodes", "members", "keys")
+		scenario.ReadOnlyKeysIn(t, c, "pods", "secrets", "members")
 	})
 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestProofRandomFields repeats the test with further seeds, which give each field other values.
+// TestProofRandomFields runs the test with several seeds, which give each field other values.
 func TestProofRandomFields(t *testing.T) {
 	s := ownSample(t)
 

@@ -59,8 +59,6 @@ func TestSafetyCheck(t *testing.T) {
 		"RestoreOfPrunedField": testRestoreOfPrunedField, "LossesOfOneFile": testLossesOfOneFile, "Appliers": testAppliers,
 		"Ownership": func(t *testing.T, s *sandbox) { testOwnership(t, s, 0, 1, 3, 4) },
 	})
-	// Its DaemonSets may put pods on the nodes of others.
-	t.Run("RandomFields", func(t *testing.T) { testRandomFields(t, s, 0, 1) })
 }
 
 // TestDisruptions has the parts that need a control plane to themselves.
