@@ -46,7 +46,7 @@ type keyTree struct {
 	nodes  map[string]keys.Child // by their ID in the tree
 	open   map[string]bool       // the open prefixes
 	shown  int                   // number of nodes that pass the filter
-	source keys.Source
+	source origin
 	at     time.Time // when the last level was read
 	err    error     // of the base level
 	gen    int       // incremented when everything is read again, so that answers to earlier reads are dropped

@@ -314,7 +314,7 @@ func (p *keyTree) drawAbout(a draw.Area) {
 		return
 	}
 	a.Text(0, 1, theme.Default, safe.String(figure.Plural(int(c.Count), "key")))
-	a.Text(0, 2, theme.Dim, safe.Sprintf("read from %s at revision %d", p.source.Member, p.source.Revision))
+	a.Text(0, 2, theme.Dim, p.source.describe())
 }
 
 // Print implements Printer. It prints the children of the prefix.

@@ -253,7 +253,7 @@ func (p *keyTree) applyEvents(prefix string, events *keys.WatchSnapshot) (hasEve
 	}
 
 	l.exactAt, l.err = max(l.exactAt, events.Revision), nil
-	p.source.Revision = max(p.source.Revision, l.exactAt)
+	p.source.followedTo = max(p.source.followedTo, l.exactAt)
 	if hasEvents {
 		p.dropVanished(prefix)
 	}
@@ -337,7 +337,7 @@ func (p *keyTree) takePoll(m levelPolled) {
 		return
 	}
 
-	l.confirmed, p.source = p.env.Now(), m.level.Source
+	l.confirmed, p.source = p.env.Now(), origin{read: m.level.Source}
 	if m.prefix == p.base {
 		p.err = nil
 	}

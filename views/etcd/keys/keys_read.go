@@ -139,7 +139,7 @@ func (p *keyTree) arrived(m levelRead) {
 		p.tree.SetFailed(p.idOf(m.prefix), safe.Bounded(short.Error(), list.MaxCell))
 		return
 	}
-	p.source, p.at = m.level.Source, p.env.Now()
+	p.source, p.at = origin{read: m.level.Source}, p.env.Now()
 	page, was := m.level.Children, p.levels[m.prefix]
 	if was != nil && m.after != "" {
 		// Events may have changed the end of the level since this page was asked for.

@@ -234,9 +234,9 @@ func (p *keyTree) Summary() []draw.Span {
 	case k == nil && p.at.IsZero():
 		return nil
 	case k == nil && p.ReadAt().IsZero():
-		return []draw.Span{detail.Span(theme.Default, "revision %d", p.source.Revision)}
+		return []draw.Span{detail.Span(theme.Default, "revision %d", p.source.revision())}
 	case k == nil:
-		return []draw.Span{detail.Span(theme.Default, "revision %d, read %s ago", p.source.Revision, figure.Age(p.env.Now().Sub(p.ReadAt())))}
+		return []draw.Span{detail.Span(theme.Default, "revision %d, read %s ago", p.source.revision(), figure.Age(p.env.Now().Sub(p.ReadAt())))}
 	case k.whyEmpty() != "":
 		return []draw.Span{detail.Span(theme.Dim, "%s ", k.whyEmpty()), detail.Span(theme.Default, "%s", k.object.Key)}
 	default:

@@ -1,6 +1,7 @@
 package keys
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -105,6 +106,23 @@ func TestAgeAfterAFailedWatchIsThatOfTheLastProof(t *testing.T) {
 	p.applyEvents("/app/", &events)
 	if age := now.Sub(p.ReadAt()); age < silence || age >= time.Hour {
 		t.Errorf("read %s ago, want %s", age, silence)
+	}
+}
+
+// The member that was read may be stuck, while the watch goes on at another.
+func TestWatchedRevisionIsNotAttributedToTheMemberThatWasRead(t *testing.T) {
+	s := testetcd.Start(t)
+	revision := s.Set("/app/dir/a", "x")
+	env := testenv.OfEtcd(t, false, true, s)
+
+	p := openKeys(t, env, "/app/", 198, 20)
+	p.chooseWatch()
+	p.levels["/app/"].exactAt = revision
+	p.applyEvents("/app/", &keys.WatchSnapshot{From: revision, Revision: revision + 70, State: testviews.Live(), ProvedAt: time.Now()})
+
+	want := fmt.Sprintf("revision %d; read from %s at %d", revision+70, p.source.read.Member, revision)
+	if screen := testviews.Rendered(p, env.Theme, 198, 20); !strings.Contains(screen, want) {
+		t.Errorf("no %q in:\n%s", want, screen)
 	}
 }
 
