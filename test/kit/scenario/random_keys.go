@@ -3,9 +3,12 @@ package scenario
 import (
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"fathom/actions/journal"
 	"fathom/test/kit/testcluster"
@@ -62,13 +65,24 @@ func changes(rs []testcluster.Request) []testcluster.Request {
 	var out []testcluster.Request
 	for _, r := range rs {
 		readsVolumeUsage := r.Method == http.MethodGet && r.Upgrade == "" && kubeletStats.MatchString(r.Path)
-		isRead := ReadsOnly(r) || readsByRaft[r.Path] || readsVolumeUsage
+		isRead := ReadsOnly(r) || readsByRaft[r.Path] || readsVolumeUsage || isTxnOfRanges(r)
 
 		if !isRead && !strings.Contains(r.Query, "dryRun=All") && !connects.MatchString(r.Path) {
 			out = append(out, r)
 		}
 	}
 	return out
+}
+
+// isTxnOfRanges reports whether a request reads several keys at once, as the confirmation of a copy does.
+func isTxnOfRanges(r testcluster.Request) bool {
+	var txn pb.TxnRequest
+	if r.Path != pb.KV_Txn_FullMethodName || r.Message(&txn) != nil {
+		return false
+	}
+
+	isOther := func(op *pb.RequestOp) bool { return op.GetRequestRange() == nil }
+	return !slices.ContainsFunc(slices.Concat(txn.Success, txn.Failure), isOther)
 }
 
 // connects matches the paths of shells and port-forwards, which their keys open without a question.
