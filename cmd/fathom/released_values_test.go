@@ -80,9 +80,9 @@ func (o offered) addEnumerations(t *testing.T) {
 		o.add("value severity %q", severity)
 	}
 
-	for _, list := range []struct{ label, dir, identifiers string }{
+	for _, list := range []struct{ label, path, identifiers string }{
 		{"host cause or part", "analysis/outage", `^[A-Z]`},
-		{"findings kind", "analysis/raft", `^[A-Z]`},
+		{"findings kind", "analysis/raft/causes.go", `^[A-Z]`},
 		{"faults cause", "analysis/diagnosis/internal/rules/*", `^\w*Cause$`},
 		{"faults cause", "analysis/diagnosis/internal/engine", `^Cause$`},
 		{"faults cause", "analysis/diagnosis/internal/rules", `^(\w*Cause|CrashLoop|DoesNotStart|NodeLost|StuckDeletion|NoNodeFits|MissingPods|Volume)$`},
@@ -101,15 +101,19 @@ func (o offered) addEnumerations(t *testing.T) {
 		{"doctor failure", "cluster", `^(LoginNeeded|Forbidden|Throttled|NotServed|Unreachable|Down)$`},
 		{"snapshot verdict", "backup", `^(Passed|Failed|Unknown|Refused|Whole|Unverified|Damaged)$`},
 	} {
-		for _, literal := range findStringLiterals(t, list.dir, regexp.MustCompile(list.identifiers)) {
+		for _, literal := range findStringLiterals(t, list.path, regexp.MustCompile(list.identifiers)) {
 			o.add("value %s %s", list.label, literal)
 		}
 	}
 }
 
-// findStringLiterals returns the quoted strings that a package gives to matching constants and Cause fields.
-func findStringLiterals(t *testing.T, dir string, identifiers *regexp.Regexp) []string {
-	files, err := filepath.Glob(filepath.Join("../..", dir, "*.go"))
+// findStringLiterals returns the quoted strings that a package or a file gives to matching constants and Cause fields.
+func findStringLiterals(t *testing.T, path string, identifiers *regexp.Regexp) []string {
+	if filepath.Ext(path) != ".go" {
+		path = filepath.Join(path, "*.go")
+	}
+
+	files, err := filepath.Glob(filepath.Join("../..", path))
 	if err != nil {
 		t.Fatal(err)
 	}
