@@ -14,8 +14,8 @@ type Hearsay string
 // The values of Hearsay.
 const (
 	NoHearsay    Hearsay = ""             // no peer reports on it
-	Connected    Hearsay = "connected"    // its peers hear it
-	Disconnected Hearsay = "disconnected" // a peer does not
+	Connected    Hearsay = "connected"    // the leader hears it, or all peers that report on it
+	Disconnected Hearsay = "disconnected" // a peer does not, and the leader is not known to
 	Unknowable   Hearsay = "unknown"      // no peer reports on it, and its address cannot lead to it from here
 )
 
@@ -34,7 +34,7 @@ func (j *judge) hearsay(m *Member) Hearsay {
 	switch {
 	case m.MemberID == 0:
 		return NoHearsay
-	case slices.Contains(states, LinkCut):
+	case slices.Contains(states, LinkCut) && !j.isHeardByLeader(m):
 		return Disconnected
 	case slices.Contains(states, LinkUp):
 		return Connected
@@ -43,6 +43,13 @@ func (j *judge) hearsay(m *Member) Hearsay {
 	}
 
 	return NoHearsay
+}
+
+// isHeardByLeader outweighs a follower's cut link: the leader exchanges heartbeats with every member, so it is the first
+// to miss one. The reverse does not hold, since followers may call a silent peer active for a minute.
+func (j *judge) isHeardByLeader(m *Member) bool {
+	leader := j.MemberByID(j.Quorum.Leader)
+	return j.Quorum.Has && leader != nil && j.reportedLink(leader, m) == LinkUp
 }
 
 // cannotBeSeen reports whether none of a member's client URLs can lead to it from this machine: another member

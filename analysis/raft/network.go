@@ -41,11 +41,28 @@ func (j *judge) findNetworkFaults() {
 	}
 
 	slices.SortStableFunc(between, func(a, b Link) int { return cmp.Compare(b.RTT, a.RTT) })
-	for _, link := range between {
+	for _, link := range slices.Concat(between, j.cutLinksOutOfReach()) {
 		if !slices.Contains(blamed, link.A) && !slices.Contains(blamed, link.B) {
 			j.findLinkFault(link)
 		}
 	}
+}
+
+// cutLinksOutOfReach returns the cut links of the members that fathom cannot reach, but the leader hears.
+func (j *judge) cutLinksOutOfReach() (cut []Link) {
+	for _, m := range j.membersWhere(func(m *Member) bool { return m.Hearsay == Connected && j.isHeardByLeader(m) }) {
+		for _, peer := range j.respondingPeers(m) {
+			if link := j.Link(m.ID(), peer.ID()); isCut(link) && peer.Follows {
+				cut = append(cut, link)
+			}
+		}
+	}
+
+	if len(cut) > 0 && j.isTooEarlyForSilence() {
+		j.await("what the leader hears of its peers")
+		return nil
+	}
+	return cut
 }
 
 func worstRoundTrip(links []Link) (worst time.Duration) {
