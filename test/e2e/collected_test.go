@@ -58,7 +58,7 @@ func (l ledger) repair(t *testing.T, term *testcluster.Terminal, source string) 
 	})
 }
 
-func TestHistoryWithoutEtcd(t *testing.T) {
+func testHistoryWithoutEtcd(t *testing.T) {
 	l := ledger{emptyAlone(t)}
 	l.Kubectl(t, "create", "namespace", "ledger")
 	l.run(t, "create", "configmap", "settings", "--from-literal=mode=fast")

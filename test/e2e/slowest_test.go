@@ -15,3 +15,5 @@ func TestProofReadOnlyKeys(t *testing.T)         { testReadOnlyViews(t) }
 func TestProofAnsweredKeys(t *testing.T)         { testRandomKeysWithAnswers(t) }
 func TestProofOperations5Members(t *testing.T)   { doEveryOperation(t, 5) }
 func TestProofDashboardKeys(t *testing.T)        { testRandomKeysInDashboard(t) }
+func TestProofTimeTravel(t *testing.T)           { testTimeTravel(t) }
+func TestProofCollectedHistory(t *testing.T)     { testHistoryWithoutEtcd(t) }

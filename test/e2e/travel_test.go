@@ -91,8 +91,8 @@ func mustExitWith(t *testing.T, env []string, wantCode int, args []string, texts
 	}
 }
 
-// TestTimeTravel compares the past from etcd, from the API server and from a snapshot with what really was there.
-func TestTimeTravel(t *testing.T) {
+// testTimeTravel compares the past from etcd, from the API server and from a snapshot with what really was there.
+func testTimeTravel(t *testing.T) {
 	c := emptyAlone(t)
 	env := c.Env(t)
 	kubectl := func(line string) string { return c.Kubectl(t, strings.Fields(line)...) }
