@@ -95,6 +95,12 @@ var scenarios = []scenario{
 		})
 	}, "restarts etcd-3"},
 	{"crash loop before fathom started", 3, func(c *testraft.Cluster) { lostConnections(c.Stop(3), 3, 5*time.Minute) }, "restarts etcd-3"},
+	{"crash loop, and it was down when its metrics were first read", 3, func(c *testraft.Cluster) {
+		lostConnections(c, 3, 5*time.Minute)
+		m := c.Member(3)
+		m.Metrics, m.MetricsWhy = nil, "connection refused"
+		m.FirstSeen = now.Add(-4 * time.Second)
+	}, ""},
 	{"stopped, and restarted long ago", 3, func(c *testraft.Cluster) { lostConnections(c.Stop(3), 3, day) }, "unreachable etcd-3"},
 	{"quorum lost", 3, func(c *testraft.Cluster) { c.LoseQuorum() }, "no-quorum etcd-2 etcd-3"},
 	{"no answer", 3, func(c *testraft.Cluster) {
@@ -259,6 +265,12 @@ var scenarios = []scenario{
 	{"a balancer without backends", 3, func(c *testraft.Cluster) { c.Silence(3, cluster.Greeted).Member(3).TimesOut = false }, "client-port-unreachable etcd-3"},
 	{"fragmented while a member is down", 3, func(c *testraft.Cluster) { c.Stop(3).Member(2).DBSize = 300 << 20 }, "unreachable etcd-3"},
 	{"slow member", 3, func(c *testraft.Cluster) { c.SlowLink(1, 3, 300*time.Millisecond).SlowLink(2, 3, 90*time.Millisecond) }, "slow-network etcd-3"},
+	{"slow links of a member that has greeted late, on a busy machine", 3, func(c *testraft.Cluster) {
+		each(c, func(m *etcd.MemberRow) { slowAnswers(c, m.MemberID) })
+		m := c.SlowLink(1, 3, 300*time.Millisecond).SlowLink(2, 3, 200*time.Millisecond).Pulses(3, greeting(0, 400*time.Millisecond)).Member(3)
+		m.Pulses = m.Pulses[len(m.Pulses)-3:]
+		m.FirstSeen = now.Add(-4 * time.Second)
+	}, "slow-network etcd-3"},
 	{"packet loss", 3, func(c *testraft.Cluster) {
 		slowReads(c.Pulses(3, greeting(time.Second, 0), greeting(0, 600*time.Millisecond), greeting(0, 0)), 3, 200*time.Millisecond)
 		slowAnswers(c, 3)

@@ -117,6 +117,12 @@ func (j *judge) findSlowMemberNetwork(m *Member, between []Link) bool {
 		return false
 	}
 
+	// A starved process has slow links too.
+	mayBeStarved := slices.ContainsFunc(m.Pulses, isLateGreeting) && !hasBadPath(m) && !j.has(m, Starved)
+	if mayBeStarved && j.isNewlySeen(m) {
+		j.await("why " + m.GetName() + " answers slowly")
+	}
+
 	f := j.add(SlowNetwork, finding.Warning, m).says("slow network", m.GetName()+"'s network is slow or loses packets")
 	for _, l := range links {
 		if l.RTT >= risingRoundTrip {

@@ -128,6 +128,9 @@ func (j *judge) isSlowest(m *Member) bool {
 	return j.slowShare(m) >= oftenSlow && standsOut
 }
 
+// isNewlySeen limits the wait for samples that may never come.
+func (j *judge) isNewlySeen(m *Member) bool { return j.now.Sub(m.FirstSeen) < 20*time.Second }
+
 func (j *judge) findStarvation(m *Member) {
 	if j.Forwarded {
 		return
@@ -135,7 +138,7 @@ func (j *judge) findStarvation(m *Member) {
 
 	if !isSlowToGreet(m) || !j.othersAreQuick(m) {
 		isAlive := m.Reachable || lastPulseInSilence(m).Outcome == cluster.Greeted
-		if isAlive && j.isSlowest(m) && !hasEnoughPulses(m) && j.now.Sub(m.FirstSeen) < 20*time.Second {
+		if isAlive && j.isSlowest(m) && !hasEnoughPulses(m) && j.isNewlySeen(m) {
 			j.await("why " + m.GetName() + " answers slowly")
 		}
 		return

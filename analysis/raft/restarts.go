@@ -40,6 +40,8 @@ func (j *judge) findRestarts(m *Member) {
 			advises("Run fathom host on " + m.GetName() + "'s machine for the exit reason, such as an OOM kill or a failing liveness probe.")
 	case isStarting && j.now.Sub(m.FirstSeen) < stallTime:
 		j.await("whether " + m.GetName() + " is starting")
+	case m.Reachable && m.Metrics == nil && j.isNewlySeen(m): // it may have been down when they were first read
+		j.await("the metrics")
 	}
 }
 
