@@ -127,6 +127,9 @@ var scenarios = []scenario{
 		c.Member(2).Metrics, c.Member(2).MetricsWhy = nil, "they belong to a different member"
 	}, ""},
 	{"down behind a firewall", 3, func(c *testraft.Cluster) { c.OutOfReach(2).OutOfReach(3).Disconnect(3) }, "unreachable etcd-3"},
+	{"behind a firewall, before the leader's metrics can show silence", 3, func(c *testraft.Cluster) {
+		c.OutOfReach(2).Member(1).Metrics.Over = 2 * time.Second
+	}, ""},
 	{"behind a firewall, with a cut link to a follower", 3, func(c *testraft.Cluster) { c.OutOfReach(2).CutLink(2, 3) }, "link-cut etcd-2 etcd-3"},
 	{"behind a firewall, with a cut link to the leader", 3, func(c *testraft.Cluster) { c.OutOfReach(2).CutLink(1, 2) }, "unreachable etcd-2"},
 	{"behind a firewall, beside a partitioned peer", 5, func(c *testraft.Cluster) { c.OutOfReach(2).Partition(3) }, "partitioned etcd-3"},

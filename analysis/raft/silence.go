@@ -46,6 +46,9 @@ func (j *judge) findSilence(m *Member) {
 	case j.mayOnlyBeLate(m, pulse):
 		j.await("an answer from " + m.GetName())
 	case j.mayBeOutOfReach(m, pulse):
+		if j.mayBeOff(m, pulse) {
+			j.await("what the peers hear of " + m.GetName())
+		}
 	case mayBeErratic(m) && m.Hearsay == Connected && m.HasPulse && !hasEnoughPulses(m):
 		j.await("why " + m.GetName() + " answers slowly")
 	case j.losesPackets(m), mayBeErratic(m) && j.isStarved(m): // its finding says more
@@ -53,7 +56,7 @@ func (j *judge) findSilence(m *Member) {
 		j.await("an answer from " + m.GetName())
 	case isAlive && m.TimesOut, isMuteOnce(m):
 		j.findBlockedStatus(m)
-	case m.Hearsay == Connected && pulse.Outcome == cluster.NoRoute && j.isTooEarlyForSilence():
+	case j.mayBeOff(m, pulse):
 		j.await("what the peers hear of " + m.GetName())
 	case isAlive && j.isReconnecting(m):
 		j.await("an answer from " + m.GetName())
@@ -120,6 +123,11 @@ func lastPulseInSilence(m *Member) cluster.Pulse {
 	}
 
 	return cluster.Pulse{}
+}
+
+// mayBeOff reports whether a machine that does not answer may be off, although its peers still call it active.
+func (j *judge) mayBeOff(m *Member, pulse cluster.Pulse) bool {
+	return m.Hearsay == Connected && pulse.Outcome == cluster.NoRoute && j.isTooEarlyForSilence()
 }
 
 // isTooEarlyForSilence reports whether the leader's metrics do not yet span enough time to show a silent link.
