@@ -43,6 +43,7 @@ const (
 	Elections       = "frequent-elections"
 	WatchSilent     = "watch-silent"
 	WatchLate       = "watch-late"
+	Disconnects     = "frequent-disconnects"
 
 	WatchBreach  = "watch-promise-broken"
 	ManyWatchers = "many-watchers"
@@ -137,6 +138,8 @@ var causes = []cause{
 	{FailedRequests, symptom, "Clients get errors that they did not cause.", mixin},
 	{WatchSilent, symptom, "Clients that watch this member, such as an API server, are not receiving updates.", docs + "learning/api/#watch-api"},
 	{WatchLate, symptom, "Clients that watch this member act on stale data.", docs + "learning/api/#watch-api"},
+	{Disconnects, symptom, "The member does not count towards the quorum until it has reconnected. If it is the leader, there may be an election.",
+		docs + "op-guide/failures/"},
 
 	{ClientUnreachable, 0, "The member takes part in Raft, but clients that use this endpoint may fail as fathom does.", docs + "op-guide/configuration/"},
 	{TermBack, 0, "A Raft term must never decrease. The member's data was rolled back, or its disk lost a write.", raftPaper},

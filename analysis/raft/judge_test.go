@@ -69,6 +69,21 @@ func lostConnections(c *testraft.Cluster, id uint64, uptime time.Duration) {
 	})
 }
 
+// lostLately has the peers, which have run for a day, lose their connections to a member at some times before now.
+func lostLately(c *testraft.Cluster, id uint64, ago ...time.Duration) {
+	each(c, func(m *etcd.MemberRow) {
+		m.FirstSeen = now.Add(-time.Hour)
+		if m.MemberID == id {
+			return
+		}
+
+		m.Metrics.Disconnects = map[uint64]int{id: len(ago)}
+		for _, d := range ago {
+			m.Metrics.RecentDisconnects = append(m.Metrics.RecentDisconnects, etcd.Disconnect{Peer: id, At: now.Add(-d)})
+		}
+	})
+}
+
 var scenarios = []scenario{
 	{"healthy", 3, func(*testraft.Cluster) {}, ""},
 	{"stopped", 3, func(c *testraft.Cluster) { c.Stop(3) }, "unreachable etcd-3"},
@@ -100,6 +115,60 @@ var scenarios = []scenario{
 		m := c.Member(3)
 		m.Metrics, m.MetricsWhy = nil, "connection refused"
 		m.FirstSeen = now.Add(-4 * time.Second)
+	}, "frequent-disconnects etcd-3"},
+	{"crash loop without metrics", 3, func(c *testraft.Cluster) {
+		lostConnections(c, 3, 5*time.Minute)
+		c.Member(3).Metrics, c.Member(3).MetricsWhy = nil, "not found"
+	}, "frequent-disconnects etcd-3"},
+	{"crash loop behind a firewall", 3, func(c *testraft.Cluster) {
+		lostConnections(c, 3, 5*time.Minute)
+		c.OutOfReach(3)
+	}, "frequent-disconnects etcd-3"},
+	{"crash loop, through port-forwards", 3, func(c *testraft.Cluster) {
+		lostConnections(c, 3, 5*time.Minute)
+		c.Member(3).Metrics.Started = now.Add(-20 * time.Second)
+		c.Forwarded = true
+	}, "restarts etcd-3"},
+	{"slow crash loop before fathom started", 3, func(c *testraft.Cluster) {
+		lostConnections(c, 3, 12*time.Minute)
+		c.Member(3).Metrics.Started = now.Add(-90 * time.Second)
+	}, "restarts etcd-3"},
+	{"slow crash loop among old peers", 3, func(c *testraft.Cluster) {
+		lostLately(c, 3, 11*time.Minute, 7*time.Minute, 3*time.Minute)
+		c.Member(3).Metrics.Started = now.Add(-170 * time.Second)
+	}, "restarts etcd-3"},
+	{"slow crash loop of a single member", 1, func(c *testraft.Cluster) {
+		metrics := c.Member(1).Metrics
+		metrics.RecentRestarts = []time.Time{now.Add(-11 * time.Minute), now.Add(-7 * time.Minute), now.Add(-3 * time.Minute)}
+		metrics.Started = now.Add(-185 * time.Second)
+	}, "restarts etcd-1"},
+	{"crash loop that fathom has seen end", 3, func(c *testraft.Cluster) {
+		metrics := c.Member(3).Metrics
+		metrics.RecentRestarts = []time.Time{now.Add(-5 * time.Minute), now.Add(-4 * time.Minute), now.Add(-3 * time.Minute)}
+		metrics.Started = now.Add(-185 * time.Second)
+	}, ""},
+	{"crash loop that has ended", 3, func(c *testraft.Cluster) {
+		lostConnections(c, 3, 12*time.Minute)
+		c.Member(3).Metrics.Started = now.Add(-8 * time.Minute)
+	}, ""},
+	{"restarted twice", 3, func(c *testraft.Cluster) {
+		lostLately(c, 3, 2*time.Minute, 40*time.Second)
+		c.Member(3).Metrics.Started = now.Add(-35 * time.Second)
+	}, ""},
+	{"flapping network", 3, func(c *testraft.Cluster) { lostLately(c, 3, 7*time.Minute, 4*time.Minute, time.Minute) }, "frequent-disconnects etcd-3"},
+	{"flapping network before fathom started", 3, func(c *testraft.Cluster) { lostConnections(c, 3, 12*time.Minute) }, "frequent-disconnects etcd-3"},
+	{"flapping network of a young member", 3, func(c *testraft.Cluster) {
+		lostConnections(c, 3, 12*time.Minute)
+		c.Member(3).Metrics.Started = now.Add(-3 * time.Minute)
+		c.Member(3).Metrics.Disconnects = map[uint64]int{1: 4, 2: 4}
+	}, "frequent-disconnects etcd-3"},
+	{"flapping network, and cut off now", 3, func(c *testraft.Cluster) {
+		lostLately(c.Partition(3), 3, 7*time.Minute, 4*time.Minute, 15*time.Second)
+	}, "partitioned etcd-3"},
+	{"flapping network that has ended", 3, func(c *testraft.Cluster) { lostLately(c, 3, 9*time.Minute, 8*time.Minute, 7*time.Minute) }, ""},
+	{"flapping network that ended before fathom started", 3, func(c *testraft.Cluster) {
+		lostConnections(c, 3, 12*time.Minute)
+		each(c, func(m *etcd.MemberRow) { m.FirstSeen = now.Add(-5 * time.Minute) })
 	}, ""},
 	{"stopped, and restarted long ago", 3, func(c *testraft.Cluster) { lostConnections(c.Stop(3), 3, day) }, "unreachable etcd-3"},
 	{"quorum lost", 3, func(c *testraft.Cluster) { c.LoseQuorum() }, "no-quorum etcd-2 etcd-3"},

@@ -11,42 +11,106 @@ import (
 	"fathom/watchers/etcd"
 )
 
-// manyRestarts are more than an upgrade or a change of flags needs.
-const manyRestarts = 3
+// manyLosses are more than an upgrade or a change of flags needs.
+const manyLosses = 3
 
-// findRestarts counts the stops that fathom has seen or, for the time before, those that the peers have counted.
+// losses are the lost connections to a member, whether its process or its network has failed.
+type losses struct {
+	count int
+	// since is when the count began.
+	since time.Time
+	// last is when the last was seen, or zero if all were before fathom watched.
+	last time.Time
+	// watched is since when a further one would have been seen.
+	watched  time.Time
+	evidence string
+}
+
+func (l losses) describe(now time.Time) string {
+	return fmt.Sprintf("%d times in %s", l.count, figure.Age(now.Sub(l.since)))
+}
+
+// mayRecur reports whether the calm since a time is too short to show that the losses have ended: it is under a minute, or
+// under two of their mean intervals.
+func (l losses) mayRecur(calmSince, now time.Time) bool {
+	interval := calmSince.Sub(l.since) / time.Duration(l.count)
+	return now.Sub(calmSince) < max(time.Minute, 2*interval)
+}
+
+// findRestarts finds a member to which connections are lost again and again. It blames the process only with evidence.
 func (j *judge) findRestarts(m *Member) {
-	if j.Forwarded {
-		return
+	counted := j.countedLosses(m)
+	for _, l := range []losses{j.seenLosses(m), meteredRestarts(m), counted} {
+		if l.count >= manyLosses && j.isLossOfProcess(m, l) {
+			times := l.describe(j.now)
+			j.add(Restarts, finding.Warning, m).says("stopped "+times, m.GetName()+" keeps restarting: it has stopped "+times).shows(l.evidence).
+				advises("Run fathom host on " + m.GetName() + "'s machine for the exit reason, such as an OOM kill or a failing liveness probe.")
+			return
+		}
 	}
 
-	wasClosed := slices.ContainsFunc(m.Pulses, func(p cluster.Pulse) bool { return p.Outcome == cluster.Closed })
-	hasStartedAgain := m.Metrics != nil && j.now.Sub(startedAt(m.Metrics)) < time.Minute
-	isTheProcess := wasClosed || hasStartedAgain // and not the network
-
-	stops, over := seenStops(m), etcd.Span(m.History)
-	evidence := ""
-	if stops < manyRestarts {
-		stops, over = j.countedStops(m)
-		evidence = "counted by its peers in etcd_network_disconnected_peers_total"
+	if counted.count < manyLosses {
+		return
 	}
 
 	isStarting := m.LastSeen.IsZero() && lastPulseInSilence(m).Outcome == cluster.Mute
 	switch {
-	case stops < manyRestarts:
-	case isTheProcess:
-		times := fmt.Sprintf("%d times in %s", stops, figure.Age(over))
-		j.add(Restarts, finding.Warning, m).says("stopped "+times, m.GetName()+" keeps restarting: it has stopped "+times).shows(evidence).
-			advises("Run fathom host on " + m.GetName() + "'s machine for the exit reason, such as an OOM kill or a failing liveness probe.")
 	case isStarting && j.now.Sub(m.FirstSeen) < stallTime:
 		j.await("whether " + m.GetName() + " is starting")
 	case m.Reachable && m.Metrics == nil && j.isNewlySeen(m): // it may have been down when they were first read
 		j.await("the metrics")
 	}
+
+	if !j.hasRecovered(m, counted) {
+		times := counted.describe(j.now)
+		j.add(Disconnects, finding.Warning, m).says("disconnected "+times, m.GetName()+"'s peers have lost their connections to it "+times).
+			shows(counted.evidence).advises("Check " + m.GetName() + "'s log for restarts, and its machine's network interface for drops and link resets.")
+	}
 }
 
-// seenStops counts how often a member's connection broke after it had answered.
-func seenStops(m *Member) (stops int) {
+func (j *judge) isLossOfProcess(m *Member, l losses) bool {
+	wasClosed := slices.ContainsFunc(m.Pulses, func(p cluster.Pulse) bool { return p.Outcome == cluster.Closed })
+	if wasClosed && !j.Forwarded {
+		return true
+	}
+
+	return j.precedeStart(m, l) && l.mayRecur(startedAt(m.Metrics), j.now)
+}
+
+// precedeStart reports whether a member's process has started since the losses began, and has had none to speak of.
+func (j *judge) precedeStart(m *Member, l losses) bool {
+	if m.Metrics == nil {
+		return false
+	}
+
+	started := startedAt(m.Metrics)
+	hasLostSince := l.last.Sub(started) > metricsFresh // a reading shows a loss that late
+
+	// A failing network also shows in the member's own count, which begins anew with each start.
+	hasLostOften := func(peer *Member) bool { return m.Metrics.Disconnects[peer.MemberID] >= manyLosses }
+	peers := j.respondingPeers(m)
+	isNetwork := len(peers) > 0 && all(peers, hasLostOften)
+
+	return started.After(l.since) && !hasLostSince && !isNetwork
+}
+
+// hasRecovered reports whether fathom has watched for long enough without a loss, or they ended with the member's last start.
+func (j *judge) hasRecovered(m *Member, l losses) bool {
+	calmSince := l.last
+	if calmSince.IsZero() {
+		calmSince = l.watched
+	}
+
+	return !l.mayRecur(calmSince, j.now) || j.precedeStart(m, l)
+}
+
+// seenLosses counts how often fathom's connection to a member broke after it had answered.
+func (j *judge) seenLosses(m *Member) losses {
+	l := losses{since: j.now.Add(-etcd.Span(m.History))}
+	if j.Forwarded {
+		return l
+	}
+
 	isDown := false
 	for _, s := range m.History {
 		switch {
@@ -54,39 +118,80 @@ func seenStops(m *Member) (stops int) {
 			isDown = false
 		case s.Failure == etcd.NoConnection && !isDown:
 			isDown = true
-			stops++
+			l.count++
 		}
 	}
 
-	return stops
+	return l
 }
 
-// countedStops returns the lowest count of lost connections among the peers for which they are frequent on average. It is 0
-// unless that holds for all.
-func (j *judge) countedStops(m *Member) (stops int, uptime time.Duration) {
+// meteredRestarts needs no peer, so it also holds for a single member, and for several that restart.
+func meteredRestarts(m *Member) losses {
+	if m.Metrics == nil || len(m.Metrics.RecentRestarts) == 0 {
+		return losses{}
+	}
+
+	restarts := m.Metrics.RecentRestarts
+	return losses{count: len(restarts), since: restarts[0], evidence: "seen as changes of process_start_time_seconds"}
+}
+
+// countedLosses returns the lowest count among the peers, which is 0 unless the losses are frequent for all of them.
+func (j *judge) countedLosses(m *Member) (lowest losses) {
 	for _, peer := range j.respondingPeers(m) {
 		metrics := j.metrics(peer)
 		if metrics == nil || metrics.Started.IsZero() {
 			continue
 		}
 
-		// A peer that was cut off itself has lost all connections as often.
-		ofOthers := 0
-		for id, n := range metrics.Disconnects {
-			if id != m.MemberID {
-				ofOthers = max(ofOthers, n)
-			}
+		l := j.frequentLosses(metrics, m.MemberID)
+		if l.count < manyLosses {
+			return losses{}
 		}
 
-		counted, up := metrics.Disconnects[m.MemberID]-ofOthers, j.now.Sub(startedAt(metrics))
-		isFrequent := float64(counted) >= manyRestarts*max(1, float64(up)/float64(electionSpan))
-		switch {
-		case !isFrequent:
-			return 0, 0
-		case stops == 0 || counted < stops:
-			stops, uptime = counted, up
+		if lowest.count == 0 || l.count < lowest.count {
+			lowest = l
+			lowest.watched = peer.FirstSeen
+			lowest.evidence = "counted by its peers in etcd_network_disconnected_peers_total"
 		}
 	}
 
-	return stops, uptime
+	return lowest
+}
+
+// frequentLosses returns the losses since a peer started if they are frequent on average, and otherwise the recent ones.
+func (j *judge) frequentLosses(peer *etcd.Metrics, id uint64) (l losses) {
+	recent := map[uint64]int{}
+	for _, d := range peer.RecentDisconnects {
+		recent[d.Peer]++
+		if d.Peer != id {
+			continue
+		}
+
+		if l.since.IsZero() {
+			l.since = d.At
+		}
+		l.last = d.At
+	}
+	l.count = excessLosses(recent, id)
+
+	total := excessLosses(peer.Disconnects, id)
+	spans := float64(j.now.Sub(startedAt(peer))) / float64(etcd.LossSpan)
+	if total > l.count && float64(total) >= manyLosses*max(1, spans) {
+		l.count = total
+		l.since = startedAt(peer)
+	}
+
+	return l
+}
+
+// excessLosses leaves out those of a peer that was cut off itself, and so has lost all connections as often.
+func excessLosses(counts map[uint64]int, id uint64) int {
+	ofOthers := 0
+	for other, n := range counts {
+		if other != id {
+			ofOthers = max(ofOthers, n)
+		}
+	}
+
+	return counts[id] - ofOthers
 }

@@ -2,6 +2,16 @@ package etcd
 
 import "time"
 
+// LossSpan is how long a member's restarts and lost connections are remembered.
+const LossSpan = 15 * time.Minute
+
+// Disconnect is a rise in a member's count of lost connections to a peer. Its size is left out, because one outage may break
+// several streams in turn.
+type Disconnect struct {
+	Peer uint64
+	At   time.Time // of the reading that showed it
+}
+
 // Metrics are the metrics of a member, read every five seconds. A value that the member does not report is nil, never
 // 0. Metrics are immutable.
 //
@@ -24,6 +34,10 @@ type Metrics struct {
 	ActivePeers ActivePeers // nil if the metrics do not say whose they are
 	// Disconnects is how often the connection to each peer was lost since the process started.
 	Disconnects map[uint64]int
+	// RecentDisconnects are those between readings in the last [LossSpan], the oldest first.
+	RecentDisconnects []Disconnect
+	// RecentRestarts are the readings in the last [LossSpan] that showed a new process, the oldest first.
+	RecentRestarts []time.Time
 	// Silence is for how long, between readings, no Raft message has arrived from a member. A leader and its followers
 	// exchange some in every heartbeat interval. The key [AnyPeer] is for the keepalives that all peers send on their streams.
 	// Unlike ActivePeers, which may take a minute, this shows at once that packets are dropped.

@@ -25,14 +25,18 @@ const (
 
 // meter keeps the last readings of a member, to compute what happened in between.
 type meter struct {
-	url      string // the URL that worked last
-	readings []*reading
+	url         string // the URL that worked last
+	readings    []*reading
+	disconnects []Disconnect
+	restarts    []time.Time
 }
 
 // add adds a reading and returns the resulting metrics. If the process was restarted, it starts over.
 func (t *meter) add(r *reading, url string) *Metrics {
 	if n := len(t.readings); n > 0 {
-		if last := t.readings[n-1]; url != t.url || last.member != r.member || restarted(last, r) {
+		last := t.readings[n-1]
+		t.noteLosses(last, r)
+		if url != t.url || last.member != r.member || restarted(last, r) {
 			t.readings = nil
 		}
 	}
@@ -41,9 +45,11 @@ func (t *meter) add(r *reading, url string) *Metrics {
 	t.readings = append(t.readings, r)
 	base, baseRTT := t.from(meterOver), t.from(meterOverRTT)
 	m := &Metrics{At: r.at, URL: url, Over: r.at.Sub(base.at)}
+	m.RecentRestarts = slices.Clone(t.restarts)
 	if r.member != 0 {
 		m.ActivePeers = r.active
 		m.Disconnects = r.disconnects
+		m.RecentDisconnects = slices.Clone(t.disconnects)
 	}
 	m.FsyncP99, m.CommitP99 = r.fsync.p99(base.fsync), r.commit.p99(base.commit)
 	m.Silence = t.silence()
@@ -98,6 +104,30 @@ func (t *meter) add(r *reading, url string) *Metrics {
 		m.Started = time.Unix(0, int64(r.started*float64(time.Second)))
 	}
 	return m
+}
+
+// noteLosses records a restart, or the connections that were lost, between two readings.
+func (t *meter) noteLosses(before, now *reading) {
+	const jitter = 2 // seconds; the start time is computed from the boot time, which moves as the clock is adjusted
+
+	isOld := func(at time.Time) bool { return now.at.Sub(at) > LossSpan }
+	t.restarts = slices.DeleteFunc(t.restarts, isOld)
+	t.disconnects = slices.DeleteFunc(t.disconnects, func(d Disconnect) bool { return isOld(d.At) })
+
+	switch {
+	case isOld(before.at) || before.member != now.member:
+		t.restarts = nil
+		t.disconnects = nil
+	case before.started > 0 && now.started > before.started+jitter:
+		t.restarts = append(t.restarts, now.at)
+		t.disconnects = nil
+	default:
+		for peer, total := range now.disconnects {
+			if total > before.disconnects[peer] {
+				t.disconnects = append(t.disconnects, Disconnect{Peer: peer, At: now.at})
+			}
+		}
+	}
 }
 
 func (t *meter) silence() map[uint64]time.Duration {

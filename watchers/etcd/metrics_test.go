@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -143,6 +144,60 @@ func TestRoughKeepalivesSpanOneInterval(t *testing.T) {
 	for _, got := range []*float64{read(4320, 168), read(9000, 336)} {
 		if got == nil || *got != 56 {
 			t.Errorf("got %v, want 56 bytes", got)
+		}
+	}
+}
+
+func TestRecentDisconnectsAreRisesBetweenReadings(t *testing.T) {
+	var meter meter
+	minute := func(n int) time.Time { return ms(n * 60_000) }
+
+	steps := []struct {
+		what                   string
+		minute, total, started int
+		want                   []int
+	}{
+		{"the first count has no time", 0, 7, 0, nil},
+		{"a rise by two is one outage", 1, 9, 0, []int{1}},
+		{"it outlasts the readings", 10, 9, 0, []int{1}},
+		{"another", 11, 10, 0, []int{1, 11}},
+		{"the first is forgotten", 17, 10, 0, []int{11}},
+		{"a rise after a long gap has no time", 40, 11, 0, nil},
+		{"another", 41, 12, 0, []int{41}},
+		{"a new process counts anew", 42, 13, 1_800_000_000, nil},
+	}
+	for _, step := range steps {
+		r := mustParse(t, page("a1", [3]int{}, [3]int{}, 0, 0, step.started), minute(step.minute))
+		r.disconnects = map[uint64]int{0xb2: step.total, 0xc3: 1}
+
+		var want []Disconnect
+		for _, n := range step.want {
+			want = append(want, Disconnect{Peer: 0xb2, At: minute(n)})
+		}
+		if got := meter.add(r, "u").RecentDisconnects; !slices.Equal(got, want) {
+			t.Errorf("%s: got %v, want %v", step.what, got, want)
+		}
+	}
+}
+
+func TestRecentRestartsAreLaterStartTimes(t *testing.T) {
+	var meter meter
+
+	steps := []struct {
+		what, member          string
+		minute, started, want int
+	}{
+		{"the first process", "a1", 0, 1000, 0},
+		{"the boot time has moved", "a1", 1, 1001, 0},
+		{"a restart", "a1", 2, 1100, 1},
+		{"another", "a1", 10, 1600, 2},
+		{"the first is forgotten", "a1", 18, 1600, 1},
+		{"another member", "b2", 19, 2100, 0},
+	}
+	for _, step := range steps {
+		r := mustParse(t, page(step.member, [3]int{}, [3]int{}, 0, 0, step.started), ms(step.minute*60_000))
+		if got := meter.add(r, "u").RecentRestarts; len(got) != step.want {
+			t.Errorf("%s: got %v, want %d", step.what, got, step.want)
 		}
 	}
 }
