@@ -87,7 +87,18 @@ func prepareMasher(t *testing.T, mash Mash, env []string, args ...string) *mashe
 
 func (m *masher) open() {
 	m.Helper()
-	term, err := pty.Start(testcluster.Binary(m, "fathom"), m.args, pty.Options{Cols: 120, Rows: 40, Env: m.env, Dir: m.TempDir(), Sync: true})
+	binary := testcluster.Binary(m, "fathom")
+	options := pty.Options{Cols: 120, Rows: 40, Env: m.env, Dir: m.TempDir(), Sync: true}
+
+	// Random text in a prompt may be an absolute path.
+	var term *pty.Terminal
+	err := confine(os.TempDir(), func() (err error) {
+		term, err = pty.Start(binary, m.args, options)
+		return err
+	})
+	if errors.Is(err, errors.ErrUnsupported) {
+		m.Skipf("random keys could write anywhere: %v", err)
+	}
 	if err != nil {
 		m.Fatal(err)
 	}
