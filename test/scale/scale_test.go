@@ -1,6 +1,5 @@
 //go:build scale
 
-// Package scale measures the built program on large clusters, for `make bench`.
 package scale
 
 import (
