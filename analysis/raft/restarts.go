@@ -33,7 +33,7 @@ func (l losses) describe(now time.Time) string {
 // mayRecur reports whether the calm since a time is too short to show that the losses have ended: it is under a minute, or
 // under two of their mean intervals.
 func (l losses) mayRecur(calmSince, now time.Time) bool {
-	interval := calmSince.Sub(l.since) / time.Duration(l.count)
+	interval := calmSince.Sub(l.since) / time.Duration(l.count-1)
 	return now.Sub(calmSince) < max(time.Minute, 2*interval)
 }
 
