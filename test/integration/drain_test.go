@@ -113,6 +113,7 @@ func testDrain(t *testing.T, s *sandbox) {
 		t.Errorf("journal %+v", rep)
 	}
 
+	s.awaitMovedPods(t)
 	node, err = core.Nodes().Get(t.Context(), "drain-2", metav1.GetOptions{})
 	must(t, err)
 	target.Name, target.UID = node.Name, string(node.UID)
@@ -124,6 +125,18 @@ func testDrain(t *testing.T, s *sandbox) {
 	eventually(t, "the pods to leave a node with a taint", func(context.Context) bool { return len(s.podsOf(t, node.Name, false)) == 0 })
 	if o = r.Act("nodes.taint", "ill-", target); o.Status != actions.Done {
 		t.Errorf("outcome %+v", o)
+	}
+}
+
+// awaitMovedPods waits until they are ready, because a pod that becomes ready outdates the next confirmation.
+func (s *sandbox) awaitMovedPods(t *testing.T) {
+	t.Helper()
+
+	for _, app := range []string{"web", "single", "cache"} {
+		eventually(t, "the pods of "+app+" to be ready", func(ctx context.Context) bool {
+			d, err := s.kube.AppsV1().Deployments(drainSpace).Get(ctx, app, metav1.GetOptions{})
+			return err == nil && d.Status.ReadyReplicas == *d.Spec.Replicas
+		})
 	}
 }
 
