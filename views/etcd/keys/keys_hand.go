@@ -33,7 +33,7 @@ func (p *keyTree) Do(in keymap.Intent) tea.Cmd {
 		return nil
 	}
 	if views.Move(p.tree, in) || p.mark(in) {
-		return p.look()
+		return p.rowChosen()
 	}
 	if in == keymap.Enter {
 		return p.enterHere(true)
@@ -57,6 +57,9 @@ func (p *keyTree) collapseHere() tea.Cmd {
 	}
 	id, kind, _ := p.tree.Cursor()
 	p.collapse(id, kind)
+	if now, _, _ := p.tree.Cursor(); now != id {
+		return p.rowChosen()
+	}
 	return p.look()
 }
 
@@ -157,7 +160,7 @@ func (p *keyTree) enter(id string, kind tree.Kind, through bool) tea.Cmd {
 		return p.look()
 	case p.tree.Open(id):
 		p.tree.Move(1)
-		return p.look()
+		return p.rowChosen()
 	}
 	p.open[c.Key] = true
 	p.live.applied = nil // a level that was open before has events to catch up on
@@ -232,7 +235,7 @@ func (p *keyTree) Click(_, y int) tea.Cmd {
 		return nil
 	case kind == tree.IsNode && (cur != id || on != kind):
 		p.tree.MoveTo(id)
-		return p.look()
+		return p.rowChosen()
 	}
 	return p.enter(id, kind, true)
 }
@@ -244,6 +247,12 @@ func (p *keyTree) Wheel(lines int) tea.Cmd {
 		return nil
 	}
 	p.tree.Move(lines)
+	return p.rowChosen()
+}
+
+// rowChosen follows a move of the cursor, or a change of the marks, that the user has asked for.
+func (p *keyTree) rowChosen() tea.Cmd {
+	p.marks.isLost = false
 	return p.look()
 }
 

@@ -17,6 +17,14 @@ import (
 type marks struct {
 	ids  map[string]int64 // the revision that each row had when it was marked; see [keyTree.shownAt]
 	last string           // where a range begins
+	// isLost is set from when the last marked row leaves the tree until the user selects a row. The cursor is then on a row that the
+	// user did not choose for a change.
+	isLost bool
+}
+
+func (m *marks) clear() {
+	clear(m.ids)
+	m.isLost = false
 }
 
 // mark reports whether the intent is about marks.
@@ -71,10 +79,15 @@ func (p *keyTree) shownAt(child keys.Child) int64 {
 
 // dropHiddenMarks keeps a change from reaching keys that have vanished or that the filter excludes.
 func (p *keyTree) dropHiddenMarks() {
+	if len(p.marks.ids) == 0 {
+		return
+	}
+
 	maps.DeleteFunc(p.marks.ids, func(id string, _ int64) bool {
 		_, isShown := p.nodes[id]
 		return !isShown
 	})
+	p.marks.isLost = len(p.marks.ids) == 0
 }
 
 func (p *keyTree) emphasisOf(id string) tree.Emphasis {
@@ -83,8 +96,11 @@ func (p *keyTree) emphasisOf(id string) tree.Emphasis {
 	return tree.Emphasis{IsMarked: isMarked, HasChanged: hasChanged}
 }
 
-// Gone keeps a change from reaching the row that has taken the place of the selected one.
+// Gone keeps a change from reaching the row that has taken the place of the selected one, or of the marked ones.
 func (p *keyTree) Gone() string {
+	if p.marks.isLost && p.linked == nil {
+		return "the marked rows are no longer listed, so their marks were cleared; select a row"
+	}
 	if id, isGone := p.tree.Gone(); isGone && id != p.actedOn && p.linked == nil {
 		return "the selected key is no longer listed; select another row"
 	}
@@ -93,7 +109,7 @@ func (p *keyTree) Gone() string {
 }
 
 func (p *keyTree) batches() batches {
-	return batches{env: p.env, keys: p.keys, selection: p.changeable, unmark: func() { clear(p.marks.ids) }, prefix: p.here()}
+	return batches{env: p.env, keys: p.keys, selection: p.changeable, unmark: p.marks.clear, prefix: p.here()}
 }
 
 // changeable refuses a prefix while a filter hides some of its keys, because the change would reach those too.
