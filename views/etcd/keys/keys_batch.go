@@ -106,19 +106,33 @@ func (p batches) deleteSelection() tea.Cmd {
 
 func (p batches) askDestination(label string, transfer func([]etcdactions.Span, string) *etcdactions.Batch) tea.Cmd {
 	return p.withSelection(func(spans []etcdactions.Span) tea.Cmd {
-		stem := etcdactions.Stem(spans)
-		isLevel := len(spans) > 1 || spans[0].IsPrefix
+		ask := pane.AskMsg{Label: safe.String(label), Value: etcdactions.Stem(spans)}
+		if ask.Value == "" {
+			ask.Hint = safe.Lit("a prefix for each name, such as old/ or old:")
+		}
 
-		return views.Send(pane.AskMsg{Label: safe.String(label), Value: stem, Answer: func(to string) tea.Cmd {
-			switch endsLevel := strings.HasSuffix(to, codec.Separator); {
-			case isLevel && !endsLevel && to != "":
-				to += codec.Separator
-			case !isLevel && endsLevel: // into a directory, as with cp
-				to += stem[strings.LastIndex(stem, codec.Separator)+1:]
-			}
-			return views.Send(p.confirmation(transfer(spans, to)))
-		}})
+		ask.Answer = func(typed string) tea.Cmd {
+			return views.Send(p.confirmation(transfer(spans, destination(spans, typed))))
+		}
+		return views.Send(ask)
 	})
+}
+
+// destination returns what replaces the [etcdactions.Stem] of some keys.
+func destination(spans []etcdactions.Span, typed string) string {
+	stem := etcdactions.Stem(spans)
+	isOneKey := len(spans) == 1 && !spans[0].IsPrefix
+	replacesLevel := !isOneKey && stem != ""
+	endsLevel := strings.HasSuffix(typed, codec.Separator)
+
+	switch {
+	case isOneKey && endsLevel: // into a directory, as with cp
+		return typed + stem[strings.LastIndex(stem, codec.Separator)+1:]
+	case replacesLevel && !endsLevel && typed != "": // the names keep the separator that they have
+		return typed + codec.Separator
+	default:
+		return typed
+	}
 }
 
 // parseLease takes a bare number for seconds, as etcdctl lease grant does. An ID has 16 digits, as in etcdctl lease list.
