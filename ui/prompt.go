@@ -123,7 +123,7 @@ func newFilter(f pane.Filterer) *prompt {
 }
 
 func newQuestion(q pane.AskMsg) *prompt {
-	p := &prompt{input: newInput(q.Value), ask: &q}
+	p := &prompt{input: newInput(withStandIns(q.Value)), ask: &q}
 	p.input.selected = q.Whole && q.Value != ""
 	return p
 }
@@ -170,7 +170,7 @@ func (p *prompt) accept(m *Model) tea.Cmd {
 	value := p.input.Value()
 	if p.ask != nil {
 		m.prompt = nil
-		return m.expect(p.answered(p.ask.Answer(value)))
+		return m.expect(p.answered(p.ask.Answer(withoutStandIns(value))))
 	}
 	if p.filter != nil {
 		if err := p.filter.SetFilter(value); err != nil {
@@ -258,6 +258,12 @@ func (p *prompt) recall(m *Model, step int) tea.Cmd {
 }
 
 func (p *prompt) paste(m *Model, s string) tea.Cmd {
+	isExact := p.ask != nil && p.ask.Exact
+	if isExact && withStandIns(s) != s {
+		p.err = "Paste rejected: this field does not accept line breaks, tabs or binary data."
+		return nil
+	}
+
 	s = strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {
 			return ' '
@@ -311,16 +317,28 @@ func (p *prompt) changed(m *Model) tea.Cmd {
 // seen returns the visible text of a field before and after its cursor. If there is not enough room, the beginning is
 // cut, so that the cursor stays visible. The cost does not depend on the length of the text.
 func seen(in *textinput.Model, room int) (before, behind safe.Text) {
+	return seenAs(in, room, safe.Unmasked)
+}
+
+// seenAs is like [seen], with a function that says how a part of the text is shown.
+func seenAs(in *textinput.Model, room int, show func(string) safe.Text) (before, behind safe.Text) {
 	value := []rune(in.Value())
 	pos := min(in.Position(), len(value))
 	most := 4 * max(room, 1) // a character of one cell has at most three combining marks
 	from := max(0, pos-most)
-	before = safe.Unmasked(string(value[from:pos]))
+	before = show(string(value[from:pos]))
 	for from < pos && before.Width() >= room {
 		from++
-		before = safe.Unmasked(string(value[from:pos]))
+		before = show(string(value[from:pos]))
 	}
-	return before, safe.Unmasked(string(value[pos:min(len(value), pos+most)]))
+	return before, show(string(value[pos:min(len(value), pos+most)]))
+}
+
+func (p *prompt) show(typed string) safe.Text {
+	if p.ask != nil {
+		typed = withoutStandIns(typed)
+	}
+	return safe.Unmasked(typed)
 }
 
 // draw draws the prompt in one row and records the cursor's column.
@@ -336,7 +354,7 @@ func (p *prompt) draw(m *Model, a draw.Area) {
 		style = theme.Bad
 	}
 	x := a.Text(0, 0, theme.Key, sign)
-	before, behind := seen(&p.input.Model, a.W()-x)
+	before, behind := seenAs(&p.input.Model, a.W()-x, p.show)
 	x = a.Text(x, 0, p.input.style(style), before)
 	p.x = x
 	x = a.Text(x, 0, style, behind)

@@ -269,7 +269,8 @@ type Acted interface {
 // AskMsg asks the user for a line of text at the bottom of the screen. It is not shown over a dialog.
 type AskMsg struct {
 	Label safe.Text // "save to"
-	Value string    // the initial text
+	Value string    // the initial text, which may have any bytes
+	Exact bool      // every byte of the answer counts, so a paste that the field would change is rejected
 	Whole bool      // the initial text is a complete answer, so the first character typed replaces it
 	Hint  safe.Text // shown while the field is empty, and always for a file
 	// Complete returns what the text can be completed to with Tab, the likeliest first. It may be nil. It runs in a

@@ -106,7 +106,7 @@ func (p batches) deleteSelection() tea.Cmd {
 
 func (p batches) askDestination(label string, transfer func([]etcdactions.Span, string) *etcdactions.Batch) tea.Cmd {
 	return p.withSelection(func(spans []etcdactions.Span) tea.Cmd {
-		ask := pane.AskMsg{Label: safe.String(label), Value: etcdactions.Stem(spans)}
+		ask := pane.AskMsg{Label: safe.String(label), Value: etcdactions.Stem(spans), Exact: true}
 		if ask.Value == "" {
 			ask.Hint = safe.Lit("a prefix for each name, such as old/ or old:")
 		}
@@ -176,13 +176,13 @@ func (p batches) askLease() tea.Cmd {
 }
 
 func (p batches) askLeasedKey() tea.Cmd {
-	return views.Send(pane.AskMsg{Label: safe.Lit("new key:"), Value: p.prefix, Answer: func(key string) tea.Cmd {
+	return views.Send(pane.AskMsg{Label: safe.Lit("new key:"), Value: p.prefix, Exact: true, Answer: func(key string) tea.Cmd {
 		if key == "" {
 			return views.Toast("the key name must not be empty", true)
 		}
 
 		return askLease(func(lease etcdactions.Lease) tea.Cmd {
-			return views.Send(pane.AskMsg{Label: safe.Lit("value"), Answer: func(value string) tea.Cmd {
+			return views.Send(pane.AskMsg{Label: safe.Lit("value"), Exact: true, Answer: func(value string) tea.Cmd {
 				return views.Send(p.confirmWithDiff(etcdactions.CreateKey(key, value, lease), &mvccpb.KeyValue{Key: []byte(key), Value: []byte(value)}))
 			}})
 		})
