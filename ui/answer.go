@@ -1,12 +1,16 @@
 package ui
 
 import (
+	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	tea "charm.land/bubbletea/v2"
 
 	"fathom/internal/safe"
+	"fathom/theme"
+	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/ui/term"
 )
@@ -111,21 +115,42 @@ func (m *Model) pasteLost() (cmd tea.Cmd) {
 }
 
 // answers reports whether the user typed the required phrase.
-func answers(typed, phrase string) bool {
+func answers(typed, phrase string, th *theme.Theme) bool {
 	if phrase == yes {
 		return pane.Yes(typed)
 	}
-	// A name may contain characters that no key types, such as a tab. It is enough to type it as it is displayed.
-	return typed == phrase || typed == safe.String(phrase).String()
+	return slices.Contains(spellings(phrase, th), typed)
 }
 
 // mayAnswer reports whether typed is the beginning of an answer.
-func mayAnswer(typed, phrase string) bool {
+func mayAnswer(typed, phrase string, th *theme.Theme) bool {
 	if phrase == yes {
 		typed = strings.ToLower(strings.TrimSpace(typed))
 		return strings.HasPrefix("yes", typed) || refuses(typed)
 	}
-	return strings.HasPrefix(phrase, typed) || strings.HasPrefix(safe.String(phrase).String(), typed)
+	return slices.ContainsFunc(spellings(phrase, th), func(spelling string) bool { return strings.HasPrefix(spelling, typed) })
+}
+
+// spellings returns the ways to type a name. It may contain characters that no key types, such as a tab, so it is enough
+// to type it as it is displayed.
+func spellings(name string, th *theme.Theme) []string {
+	shown := safe.String(name).String()
+	if !th.ASCII() {
+		return []string{name, shown}
+	}
+
+	// An ASCII theme draws no combining marks, and a blank in the second cell of a wide character.
+	var folded, blank string
+	for rest := shown; rest != ""; {
+		size, width, _, _ := draw.First(rest)
+		base, _ := utf8.DecodeRuneInString(rest)
+
+		folded += blank + string(th.Fold(base))
+		blank = strings.Repeat(" ", width-1)
+		rest = rest[size:]
+	}
+
+	return []string{name, shown, folded, folded + blank} // nobody sees a blank at the end
 }
 
 // refuses reports whether the user typed a no.

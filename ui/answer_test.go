@@ -205,3 +205,31 @@ func TestHintSaysWhatConfirms(t *testing.T) {
 	s.mustShow(t, "Type y to continue", "y, Enter: confirm")
 	s.mustNotShow(t, "Enter: continue")
 }
+
+func TestNameCanBeTypedAsASCIIShowsIt(t *testing.T) {
+	for name, shown := range map[string]string{
+		"a\tb": "a^b", "\x1b[2J\x7f": "^[2J^", "a\x00\xff": `a^\x{ff}`, "café": "caf?", "cafe\u0301": "cafe", "日本": "? ?", "日a": "? a",
+	} {
+		for _, isASCII := range []bool{true, false} {
+			s := newScreen(t, 80, 24, theme.Options{ASCII: isASCII})
+			deletion := actions.Action{ID: "keys.delete", Title: "Delete key", Risk: actions.Critical}
+			s.send(pane.ActMsg{Action: deletion, Targets: []actions.Target{{Kind: "Key", Name: name, UID: "web"}}})
+			s.wait(time.Second)
+
+			if screen := s.canvas.Render(s.o.Theme); isASCII && !strings.Contains(screen, "Type "+shown+" ") {
+				t.Errorf("%q is not shown as %q:\n%s", name, shown, screen)
+			}
+
+			s.typed(shown)
+			if isASCII {
+				s.mustNotShow(t, "Type the whole word")
+				s.mustNotShow(t, "Type the full text")
+			}
+
+			s.press("enter")
+			if isConfirmed := len(s.w.ran) == 1; isConfirmed != isASCII {
+				t.Errorf("%q with ASCII %t: typing %q ran %q", name, isASCII, shown, s.w.ran)
+			}
+		}
+	}
+}

@@ -379,10 +379,10 @@ func (d *dialog) keyReady(m *Model, k tea.KeyPressMsg, in keymap.Intent) tea.Cmd
 		d.input.key(k)
 		d.err = ""
 		d.offer()
-		d.heed.strays = !mayAnswer(d.input.Value(), phrase) && len(d.complete) == 0
+		d.heed.strays = !mayAnswer(d.input.Value(), phrase, m.o.Theme) && len(d.complete) == 0
 	case phrase == yes && refuses(typed):
 		return d.leave(m)
-	case !answers(typed, phrase) && d.optional() && strings.TrimSpace(typed) != "":
+	case !answers(typed, phrase, m.o.Theme) && d.optional() && strings.TrimSpace(typed) != "":
 		if err := d.c.Action.Input.Check(d.c.Targets[0], strings.TrimSpace(typed)); err != nil {
 			d.err = err.Error()
 			d.heed.stray(m.o.Now())
@@ -390,7 +390,7 @@ func (d *dialog) keyReady(m *Model, k tea.KeyPressMsg, in keymap.Intent) tea.Cmd
 		}
 		d.c.Value = strings.TrimSpace(typed)
 		return d.prepare(d.c.Value)
-	case !answers(typed, phrase):
+	case !answers(typed, phrase, m.o.Theme):
 		d.heed.stray(m.o.Now())
 	case d.prepared.Denied != "":
 		return d.answer(m, phrase)
