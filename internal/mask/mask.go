@@ -11,8 +11,8 @@
 //   - search decodes what may hide a secret: terminal colours, and quotes as HTML and URLs encode them (layers.go).
 //   - Nested texts are examined separately, so that the rules do not have to handle escapes: strings in JSON, and texts that are escaped, in base64
 //     or compressed (layers.go).
-//   - Each of the finders looks for one kind of secret: by format (tokens.go), by the surrounding text (credentials.go, formats.go), or by the
-//     command that takes it (commands.go).
+//   - Each of the finders looks for one kind of secret: by format (tokens.go, htpasswd.go), by the surrounding text (credentials.go,
+//     formats.go), or by the command that takes it (commands.go).
 //   - named looks for secrets by name: name: value (pairs.go), name=value and --name value (assignments.go), and the data of Secrets
 //     (manifest.go).
 //   - All of them return spans of the text. replace merges these, and replaces them with masks.
@@ -21,7 +21,7 @@
 // handed to others (export*.go).
 //
 // [SecretName] decides which names suggest a secret, and plainValue which values are never secret (names.go).
-// Certificates, public keys, hashes, digests, UIDs and resource versions are not secret. The mask contains the length
+// Certificates, public keys, checksums, digests, UIDs and resource versions are not secret. The mask contains the length
 // of the value: "<masked, 21 bytes>". In a text for editing, equal masks are numbered ([Number]), and [Restore] and
 // [RestoreText] put the values back.
 package mask
@@ -91,7 +91,7 @@ func line(s string, in scope) (spans []span) {
 		return nil
 	}
 	s, spans = inner(s, nil, in)
-	spans = credentials(s, privateKeys(s, tokens(s, spans)))
+	spans = credentials(s, privateKeys(s, passwordHashes(s, tokens(s, spans))))
 	if strings.IndexByte(s, '=') >= 0 || strings.Contains(s, "--") {
 		spans = named(s, spans, in)
 	}
@@ -160,7 +160,7 @@ func (in scope) ended() bool { return in.err != nil && in.err() != nil }
 
 // finders find one kind of secret each, and append them to spans.
 var finders = []func(s string, spans []span) []span{
-	tokens, privateKeys, endOfKey, puttyKeys, credentials, habitual, spoken, commands, elements, sections, columns,
+	tokens, passwordHashes, privateKeys, endOfKey, puttyKeys, credentials, habitual, spoken, commands, elements, sections, columns,
 }
 
 // text returns the secrets in a text.

@@ -442,6 +442,10 @@ func (w *walker) text(s string, p *place) any {
 		return w.mark(s, p.in != nil && p.in.name != "data" && !p.in.notes) // in other fields, text in base64 represents bytes
 	}
 	spans := search(s, scope{ofSecret: p.ofSecret, room: &w.room, err: w.o.Err})
+	isFile := p.in == nil || strings.Contains(s, "\n") // the whole value of an etcd key, or a file in a field
+	if isFile {
+		spans = desHashes(s, spans)
+	}
 	if len(spans) == 0 && p.ofSecret && slices.Contains(copies, p.name) && !plainValue(s) && !holdsSecret(s) {
 		if w.shownWhole(p) {
 			return w.noteRevealed(s)

@@ -129,6 +129,10 @@ var shapes = []string{
 	"annotations:\n  example.com/db-password: «hunter»\n  example.com/team: shop",
 	"? password\n: «hunter»\n? user\n: jane\n", "a:\n  ? \"password\"\n  : \"«hunter»\"\n  ? user\n  : jane\n",
 
+	// Password hashes.
+	"jane:«$apr1$r31abcde$9fBcnTSHLuoapBpPOaMNg0»,joe:«{SHA}YLOvi/43NWI8fUpe90m7asGkQTo=»", "jane:«$1$r31abcde$H38aCK8WeiI866Me61XAf/»:19000:0",
+	`{"users":["jane:«$2y$05$abcdefghijklmnopqrstuuZ6QNu0NKXZkZHC5hsQUItfxcGamvB8i»"]}`, "users=jane:$«$apr1$$r31abcde$$9fBcnTSHLuoapBpPOaMNg0»",
+
 	// Addresses and tokens.
 	"https://api.telegram.org/bot«123456:AAbbcc/sendMessage»", "https://x.webhook.office.com/webhookb2/«0a1b@c/IncomingWebhook/d»",
 	"whsec_ is a prefix", "a «whsec_0123456789abcdef0123456789abcdef» b", "a «GOCSPX-0123456789abcdefABCDEF012345» b", "a «sk-0123456789abcdefABCDEF0123456789abcdefABCDEF0123» b",

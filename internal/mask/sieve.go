@@ -134,7 +134,7 @@ func (v *sieve) examine(s string, depth int) (suspect bool, signs uint8) {
 	hasLead := leads&(leadsToRule|leadsToParameter|leadsToProgram) != 0
 
 	suspect = hasLead || mayBePgpass(s, signs) || hasHabit(s, leads, signs) || hasCredential(s, leads, signs) ||
-		len(tokens(s, nil)) > 0 || hasBase64(s, minEncodedKey) || v.examineDecoded(s, signs, depth)
+		len(tokens(s, nil)) > 0 || len(passwordHashes(s, nil)) > 0 || hasBase64(s, minEncodedKey) || v.examineDecoded(s, signs, depth)
 
 	return suspect, signs
 }
