@@ -1,6 +1,7 @@
 package mask
 
 import (
+	"path"
 	"slices"
 	"strings"
 )
@@ -136,9 +137,21 @@ func SecretKey(key string) bool {
 	return false
 }
 
-// SecretAt reports whether the whole value of a key is secret because of the key's name.
+// SecretAt reports whether the whole value of a key is secret because of the key's name. An address is not, unless the
+// last segment of the key says so.
 func SecretAt(key string, value []byte) bool {
-	return SecretKey(key) && (len(value) > maxName || !plainValue(string(value)))
+	if !SecretKey(key) {
+		return false
+	}
+	if len(value) > maxName {
+		return true
+	}
+
+	name := path.Base(key)
+	namesSecret := SecretName(name) || holdsSecrets(name)
+	isAddress := !namesSecret && onlyAddresses(key, string(value))
+
+	return !isAddress && !plainValue(string(value))
 }
 
 // secretVariable is like SecretName for the variables of containers, where KEY and PASS alone also suggest a secret.

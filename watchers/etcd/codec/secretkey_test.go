@@ -52,3 +52,40 @@ func TestSecretByTheNameOfItsKey(t *testing.T) {
 		t.Errorf("a switch is masked: %+v", d)
 	}
 }
+
+func TestAddressUnderASecretNameIsShown(t *testing.T) {
+	for key, values := range map[string][]string{
+		"/services/token/1": {
+			"10.0.0.5:8080", "10.0.0.5", "[fd00::5]:8080\n", "10.0.0.5:8080, 10.0.0.6:8080", "localhost:8080", "token-1:8080", "token.shop.svc:443",
+			"ip-10-0-0-5.ec2.internal:80", "http://10.0.0.5:8080", "grpc://node1:9000", "https://login.example.com/oauth2/v1/token",
+		},
+		"/services/token/1/addr": {"node1:8080"},
+		"/discovery/tokens/a":    {"10.0.0.5:8200"},
+	} {
+		for _, value := range values {
+			if d := Decode(key, []byte(value), Options{}); d.Masked || d.Text != value {
+				t.Errorf("%q at %s is shown as %q", value, key, d.Text)
+			}
+		}
+	}
+}
+
+func TestWhatMayNotBeAnAddressStaysMasked(t *testing.T) {
+	for key, values := range map[string][]string{
+		"/services/token/1": {
+			"admin:1234", "jane.doe:1234", "example.com", "token-1:123456", "10.0.0.5:8080 hunter2", "10.0.0.5:8080,hunter2", "10.0.0.5:8080\nhunter2",
+			"fe80::1%hunter2", "https://jane:hunter2@example.com", "https://hunter2@example.com", "https://example.com/?t=hunter2",
+			"https://example.com/#hunter2", "https://ntfy.sh/mytopic", "https://eo1a2b3c4d5e6f.example.net", "hunter2://example.com",
+			"redis://admin:hunter2", "https://", `{"addr":"10.0.0.5:8080","key":"hunter2"}`,
+		},
+		"/services/token/password":       {"10.0.0.5:8080", "https://example.com"},
+		"/services/postgres/passwords/1": {"postgres:12345"},
+		"/secrets/db":                    {"password:1234"},
+	} {
+		for _, value := range values {
+			if d := Decode(key, []byte(value), Options{}); !mask.AllMasked(strings.TrimSpace(d.Text)) {
+				t.Errorf("%q at %s is shown as %q", value, key, d.Text)
+			}
+		}
+	}
+}
