@@ -175,6 +175,9 @@ type Request struct {
 	keeper    *keeper
 	rollsOut  *bool // see [Request.NoteWrite]
 	facts     shownFacts
+	busy      Busy
+	rereads   bool // see [Action.Rereads]
+	rules     func(context.Context, Loss) error
 	sent      *[]edits.Edit
 	verifier  *Verifier
 
@@ -234,7 +237,8 @@ type Action struct {
 	// RiskOf raises Risk for some targets. It may be nil. See [Runner.Risk].
 	RiskOf func(c *cluster.Cluster, t Target) Risk
 	// Loses says what data the action destroys with this input. It may read. If there is any, the question names it and is
-	// confirmed with the name, whatever Risk says. An action on objects gets it from package loss; for others it may be nil.
+	// confirmed with the name, whatever Risk says. An action on objects gets it from package loss. For others it may be nil;
+	// see also [Preview.Loss].
 	Loses LossCheck
 	// AmountsTo returns another action whose rules apply too with this input, or nil. It may be nil.
 	AmountsTo func(input string) *Action
@@ -285,6 +289,9 @@ type Action struct {
 	Undoable bool
 	// WritesInParts means that Do sends several writes, and keeps one undo record for those that were made, however it ends.
 	WritesInParts bool
+	// Rereads means that Do reads what it overwrites again, records that for undo, and writes against that version. Only then
+	// can the user [Include] a target whose values keep changing.
+	Rereads bool
 	// Undoes is the change that this takes back; it is empty for others.
 	Undoes Undone
 	// MustFinish means that Do starts a process that keeps running if fathom quits.
@@ -293,6 +300,7 @@ type Action struct {
 	Exclusive bool
 
 	withoutUndo string // see [Action.UndoWarning]
+	busy        Busy
 }
 
 // Undone names a change that is taken back.

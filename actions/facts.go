@@ -24,7 +24,7 @@ func Overwrites(t Target, before, after *unstructured.Unstructured) (facts impac
 		}
 
 		text := fmt.Sprintf("Another client modified %s of %s.", edit.Field(), t)
-		facts = append(facts, impact.Fact{Of: t.Object(), Part: edit.Field(), Version: impact.VersionOf(edit.Was), Text: text})
+		facts = append(facts, impact.Fact{Of: t.Object(), Part: edit.Field(), Version: impact.VersionOf(edit.Was), Text: text, Varies: impact.VariesInValue})
 	}
 
 	return facts
@@ -89,25 +89,45 @@ type shownFacts map[factKey]int
 func (shown shownFacts) add(facts impact.Facts) {
 	for _, fact := range facts {
 		shown[keyOf(fact)] = max(shown[keyOf(fact)], mostCovered(fact))
+		if fact.Varies == impact.VariesInNumber {
+			shown[keyOfKind(fact)] = 0
+		}
 	}
 }
 
-func (shown shownFacts) check(now impact.Facts) error {
+func keyOfKind(f impact.Fact) factKey {
+	return factKey{of: impact.Object{Group: f.Of.Group, Kind: f.Of.Kind}, part: "dependents"}
+}
+
+// hasKindOf reports whether the confirmation has a dependent of the kind that a fact is about.
+func (shown shownFacts) hasKindOf(f impact.Fact) bool {
+	_, isShown := shown[keyOfKind(f)]
+	return isShown
+}
+
+// fresh returns the facts that the confirmation lacks.
+func (shown shownFacts) fresh(now impact.Facts) (fresh impact.Facts) {
 	if shown == nil {
 		return nil
 	}
 
-	fresh := slices.DeleteFunc(slices.Clone(now), func(fact impact.Fact) bool {
-		count, isShown := shown[keyOf(fact)]
-		return isShown && fact.Count <= count
-	})
-	if len(fresh) == 0 {
-		return nil
+	for _, fact := range now {
+		if count, isShown := shown[keyOf(fact)]; !isShown || fact.Count > count {
+			fresh = append(fresh, fact)
+		}
 	}
 
-	hasParticular := slices.ContainsFunc(fresh, func(fact impact.Fact) bool { return !fact.IsGeneral })
+	return fresh
+}
 
-	var news []string
+// unaccepted returns the facts about a target that neither the confirmation nor the user's choice covers.
+func (shown shownFacts) unaccepted(busy Busy, t Target, now impact.Facts) impact.Facts {
+	return slices.DeleteFunc(shown.fresh(now), func(fact impact.Fact) bool { return busy.accepts(t, fact, shown) })
+}
+
+// newsOf returns the sentences that say what is new.
+func newsOf(fresh impact.Facts) (news []string) {
+	hasParticular := slices.ContainsFunc(fresh, func(fact impact.Fact) bool { return !fact.IsGeneral })
 	said := map[string]bool{}
 
 	for _, fact := range fresh {
@@ -118,28 +138,53 @@ func (shown shownFacts) check(now impact.Facts) error {
 		}
 	}
 
-	return Outdated(news...)
+	return news
 }
 
-// Check returns an [Outdated] error if the confirmation lacks one of these facts. Do calls it with the facts of the
-// version that it is about to write. [Action.Loses] needs no such call: the runner repeats it before each write.
-func (r Request) Check(now impact.Facts) error { return r.facts.check(now) }
+// Check returns an [Outdated] error if one of these facts is neither in the confirmation nor included by the user's choice.
+// Do calls it with the facts of the version that it is about to write. [Action.Loses] needs no such call: the runner repeats
+// it before each write.
+func (r Request) Check(now impact.Facts) error {
+	if fresh := r.facts.unaccepted(r.busy, r.Target, now); len(fresh) > 0 {
+		return OutdatedBy(busyTarget(r.Target, fresh, r.rereads), "", newsOf(fresh)...)
+	}
+	if len(r.facts.fresh(now)) > 0 {
+		r.NoteIncluded()
+	}
+
+	return nil
+}
+
+// Fresh returns those of some facts that the confirmation lacks. It is for a Do that applies [Request.Busy] to each part
+// of its target.
+func (r Request) Fresh(now impact.Facts) impact.Facts { return r.facts.fresh(now) }
 
 // CheckFacts returns an [Outdated] error if now has a fact that earlier lacks.
 func CheckFacts(earlier, now impact.Facts) error {
 	shown := shownFacts{}
 	shown.add(earlier)
 
-	return shown.check(now)
+	if fresh := shown.fresh(now); len(fresh) > 0 {
+		return Outdated(newsOf(fresh)...)
+	}
+	return nil
 }
 
 // WasAsked reports whether the request has a confirmation to compare facts with.
 func (r Request) WasAsked() bool { return r.facts != nil }
 
 // outdatedError is a conflict that another confirmation resolves.
-type outdatedError struct{ news string }
+type outdatedError struct {
+	news string
+	done string // what the request had written by then, or ""
+	busy Busy
+}
 
 func (e *outdatedError) Error() string {
+	if e.done != "" {
+		return "The confirmation was out of date, so the rest was not sent: " + e.done + ". " + e.news
+	}
+
 	return "The confirmation was out of date, so nothing was sent. " + e.news
 }
 
@@ -147,7 +192,10 @@ func (e *outdatedError) Unwrap() error { return &ConflictError{Reason: e.Error()
 
 // Outdated returns the error of a request that was not sent, because its confirmation no longer holds. The user is then
 // asked again, after a new preview. news are sentences that say what has changed.
-func Outdated(news ...string) error {
+func Outdated(news ...string) error { return OutdatedBy(Busy{}, "", news...) }
+
+// OutdatedBy is [Outdated] with a way on for the user. done says what a request that writes in parts had written by then, or is "".
+func OutdatedBy(busy Busy, done string, news ...string) error {
 	const most = 3
 
 	text := strings.Join(news[:min(len(news), most)], " ")
@@ -155,7 +203,7 @@ func Outdated(news ...string) error {
 		text += " And " + figure.Plural(more, "more difference") + "."
 	}
 
-	return &outdatedError{text}
+	return &outdatedError{news: text, done: done, busy: busy}
 }
 
 // outdated returns why an outcome, or one of its steps, needs another confirmation, or nil.

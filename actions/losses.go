@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/utils/ptr"
+
 	"fathom/analysis/change"
 	"fathom/cluster"
 	"fathom/internal/kube/impact"
@@ -66,18 +68,37 @@ func (r *Runner) askLosses(ctx context.Context, a Action, query LossQuery) []Los
 	return a.Loses(ctx, r.cluster, query)
 }
 
-// addLosses adds the safety check to previews. It refuses the targets whose losses the configuration does not allow.
-func (r *Runner) addLosses(ctx context.Context, a Action, input string, all []*Examined) {
-	if a.Loses == nil || len(all) == 0 {
-		return
-	}
-
+// lossesOf returns a loss for each preview.
+func (r *Runner) lossesOf(ctx context.Context, a Action, input string, all []*Examined) (losses []Loss) {
 	query := LossQuery{Input: input}
 	for _, e := range all {
 		query.Targets = append(query.Targets, e.Target)
+		losses = append(losses, ptr.Deref(e.Loss, Loss{}))
 	}
 
-	losses := r.askLosses(ctx, a, query)
+	if a.Loses == nil {
+		return losses
+	}
+	return r.askLosses(ctx, a, query)
+}
+
+// CheckRules returns an error if the user's configuration does not allow what Do is about to write; see [Preview.Loss].
+func (r Request) CheckRules(ctx context.Context, loss Loss) error {
+	if r.rules == nil {
+		return nil
+	}
+
+	return r.rules(ctx, loss)
+}
+
+// addLosses adds the safety check to previews. It refuses the targets whose losses the configuration does not allow.
+func (r *Runner) addLosses(ctx context.Context, a Action, input string, all []*Examined) {
+	hasCheck := func(e *Examined) bool { return a.Loses != nil || e.Loss != nil }
+	if !slices.ContainsFunc(all, hasCheck) {
+		return
+	}
+
+	losses := r.lossesOf(ctx, a, input, all)
 	var allowed []Loss
 
 	for i, loss := range losses {

@@ -29,6 +29,11 @@ type Preview struct {
 	Outcomes []change.Outcome // see [Loss]
 	// Facts are what the notes stand for. [Action.Try] sets those that Do passes to [Request.Check].
 	Facts impact.Facts
+	// Loss takes the place of [Action.Loses] if the same read finds the plan and its losses. Do then checks its facts, and
+	// calls [Request.CheckRules].
+	Loss *Loss
+	// Busy are the parts of the target that have changed since the user selected them. It is also set beside a refusal.
+	Busy Busy
 
 	hasSecretInput bool // what was typed repeats a secret of the object
 }
@@ -86,7 +91,11 @@ func (r *Runner) Examine(ctx context.Context, a Action, input string, targets []
 		ctx, cancel := context.WithTimeout(reads.recording(ctx, t), max(PreviewTimeout, a.PreviewTimeout))
 		defer cancel()
 
-		all[i] = r.previewOne(ctx, a, t, input)
+		if len(targets) > 1 && a.busy.Skips(t.String()) {
+			all[i] = Examined{Target: t, Err: errChanged(t)}
+		} else {
+			all[i] = r.previewOne(ctx, a, t, input)
+		}
 		done.Add(1)
 	})
 
@@ -119,7 +128,7 @@ func (r *Runner) Examine(ctx context.Context, a Action, input string, targets []
 func (r *Runner) previewOne(ctx context.Context, a Action, t Target, input string) Examined {
 	e := Examined{Target: t, Err: cmp.Or(check(a, t, input), ctx.Err())}
 
-	ctx, exchanged := withExchange(ctx)
+	ctx, exchanged := withExchange(context.WithValue(ctx, busyKey{}, a.busy))
 	switch {
 	case e.Err != nil:
 	case a.Try != nil:

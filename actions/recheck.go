@@ -2,6 +2,7 @@ package actions
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"fathom/internal/kube/impact"
@@ -18,7 +19,7 @@ const checkHolds = 2 * time.Second
 type checked struct {
 	upTo int // the first target that has not; 0 before the check of all
 	at   time.Time
-	// denied has the targets that the user's rules do not allow, although their facts hold.
+	// denied has the targets that the user's rules do not allow, and those that have changed if the user chose to skip such.
 	denied map[targetID]error
 }
 
@@ -58,20 +59,47 @@ func (r *Runner) recheckFacts(ctx context.Context, c *Confirmation, i int) error
 }
 
 func (r *Runner) compareFacts(ctx context.Context, c *Confirmation, query LossQuery) error {
-	var now impact.Facts
-
 	losses := r.askLosses(ctx, c.action, query)
 	if err := ctx.Err(); err != nil {
 		return err
 	}
 
+	var fresh impact.Facts
+	var busy []Busy
+
 	c.checked.denied = map[targetID]error{}
 	for i, loss := range losses {
-		now = append(now, loss.facts(query.Targets[i])...)
-		c.checked.denied[query.Targets[i].id()] = r.deniedByEffects(ctx, c, loss)
+		t := query.Targets[i]
+
+		switch own := c.facts.unaccepted(c.action.busy, t, loss.facts(t)); {
+		case len(own) == 0:
+			c.checked.denied[t.id()] = r.deniedByEffects(ctx, c, loss)
+		case c.skipsChanged():
+			c.checked.denied[t.id()] = errChanged(t)
+		default:
+			fresh = append(fresh, own...)
+			busy = append(busy, busyTarget(t, own, c.action.rereads()))
+		}
 	}
 
-	return c.facts.check(append(now, Harms(losses[0].OfAll.Workloads)...))
+	workloads := slices.DeleteFunc(slices.Clone(losses[0].OfAll.Workloads), c.acceptsAsDependent)
+	fresh = append(fresh, c.facts.fresh(Harms(workloads))...)
+	if len(fresh) == 0 {
+		return nil
+	}
+
+	return OutdatedBy(Busy{}.Merge(busy...), "", newsOf(fresh)...)
+}
+
+// skipsChanged reports whether a whole target that has changed is left out.
+func (c *Confirmation) skipsChanged() bool { return c.action.busy.Choice == Skip && len(c.targets) > 1 }
+
+// acceptsAsDependent reports whether the user has accepted that such a workload is deleted with its owner.
+func (c *Confirmation) acceptsAsDependent(w impact.Workload) bool {
+	busy := c.action.busy
+	acceptsMore := busy.Choice == Include && busy.gainsDependent
+
+	return acceptsMore && w.Fate == impact.Deleted && c.facts.hasKindOf(impact.Fact{Of: w.Object})
 }
 
 // freeze sends the step from [Action.Freeze] if a run has stopped before its first step because its confirmation was out of date.
@@ -100,7 +128,7 @@ func (r *Runner) freeze(ctx context.Context, c *Confirmation, run Request, stopp
 
 	switch did.Status {
 	case Done:
-		stopped.cause = &outdatedError{did.Message + ". " + why.news}
+		stopped.cause = &outdatedError{news: did.Message + ". " + why.news}
 		stopped.Steps = []Outcome{did}
 		_, stopped.Message = AskAgain([]Outcome{stopped})
 	case Unknown:

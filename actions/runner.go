@@ -237,6 +237,7 @@ func (r *Runner) one(ctx context.Context, c *Confirmation, i int) (o Outcome, st
 	t := c.targets[i]
 	req := newRequest(c, t)
 	req.tell = c.track.teller(i)
+	req.rules = func(ctx context.Context, loss Loss) error { return r.deniedByEffects(ctx, c, loss) }
 	o = r.withJournal(ctx, c.action, req, nil, func(ctx context.Context) Outcome {
 		if c.action.Loses != nil {
 			req.Tell("checking again", 0, 0)
@@ -247,7 +248,12 @@ func (r *Runner) one(ctx context.Context, c *Confirmation, i int) (o Outcome, st
 				return OutcomeOf(Unsent(err))
 			}
 		}
-		return r.performUndoably(ctx, c, c.action, req)
+
+		did := r.performUndoably(ctx, c, c.action, req)
+		if did.outdated() != nil && c.skipsChanged() {
+			return OutcomeOf(errChanged(t))
+		}
+		return did
 	})
 	switch {
 	case o.unwritten:
@@ -264,7 +270,8 @@ func (r *Runner) one(ctx context.Context, c *Confirmation, i int) (o Outcome, st
 
 func newRequest(c *Confirmation, t Target) Request {
 	return Request{Target: t, Input: c.input, AuditID: string(uuid.NewUUID()), At: time.Now(), Override: c.override, elsewhere: c.elsewhere,
-		named: c.named, Shown: c.shown, facts: c.facts, sent: new([]edits.Edit), verifier: new(Verifier), stopping: c.stopping, hasSecretInput: c.hasSecretInput}
+		named: c.named, Shown: c.shown, facts: c.facts, busy: c.action.busy, rereads: c.action.rereads(),
+		sent: new([]edits.Edit), verifier: new(Verifier), stopping: c.stopping, hasSecretInput: c.hasSecretInput}
 }
 
 // RunUnasked performs an action that has no question, such as opening a shell, within the user's rules. It records the
@@ -397,6 +404,8 @@ func silence(a Action, err error) string {
 // undecided says that it is not known whether the change was made.
 func undecided(a Action, t Target) string {
 	switch {
+	case a.WritesInParts:
+		return "The last transaction may or may not have been applied"
 	case a.Etcd:
 		return "The change may or may not have been made"
 	case a.Verb == "delete":

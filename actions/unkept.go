@@ -5,6 +5,8 @@ import (
 	"errors"
 	"io/fs"
 	"slices"
+
+	"fathom/internal/figure"
 )
 
 // A plain y confirms a change because undo can take it back. So a change whose undo record cannot be written is not
@@ -28,6 +30,8 @@ type keeper struct {
 	probe func() error
 	kept  bool  // a record was written
 	late  error // why none could be written after the request
+
+	mustBeWhole bool // see [Request.NoteIncluded]
 }
 
 // Keep stores how to take back what the request is about to do. After an error, Do must send nothing and return it.
@@ -35,11 +39,19 @@ func (r Request) Keep(u *Undo) error {
 	if r.keeper == nil {
 		return nil
 	}
-	if err := r.keeper.write(u); err != nil {
+	if r.keeper.mustBeWhole && len(u.Lost) > 0 {
+		return Refuse("%s has changed, and is skipped: undo could not restore the masked values in %s.", r.Target, figure.Some(u.Lost, 3))
+	}
+
+	return r.keeper.keep(u)
+}
+
+func (k *keeper) keep(u *Undo) error {
+	if err := k.write(u); err != nil {
 		return Unsent(&unkeptError{err})
 	}
 
-	r.keeper.kept = true
+	k.kept = true
 	return nil
 }
 
@@ -57,7 +69,10 @@ func (r Request) CanKeep() error {
 
 // KeepAfter stores how to take back what the request has done. The outcome reports a failure.
 func (r Request) KeepAfter(u *Undo) {
-	if err := r.Keep(u); err != nil && !r.keeper.kept {
+	if r.keeper == nil {
+		return
+	}
+	if err := r.keeper.keep(u); err != nil && !r.keeper.kept {
 		r.keeper.late = err
 	}
 }
@@ -115,6 +130,7 @@ func (a Action) WithoutUndo(outcomes []Outcome) (Action, []Target) {
 
 	a.Title += " without undo"
 	a.withoutUndo = sent + ": " + outcomes[first].unkept().Error() + ". If you continue, fathom cannot undo this."
+	a.busy = Busy{} // to include a target needs an undo record
 
 	// Pods are replaced, but any other object is then gone for good, and so is an existing key's value.
 	deletes := a.Verb == "delete" && slices.ContainsFunc(left, func(t Target) bool { return t.Resource != "pods" })

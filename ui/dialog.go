@@ -179,7 +179,7 @@ func (d *dialog) phrase() string {
 }
 
 // typing reports whether letters go into the text field.
-func (d *dialog) typing() bool { return d.stage == asking || d.phrase() != "" }
+func (d *dialog) typing() bool { return d.stage == asking || d.phrase() != "" || len(d.choices()) > 0 }
 
 // sync updates the progress of the previews or the run, and reports whether it has changed.
 func (d *dialog) sync() bool {
@@ -365,8 +365,18 @@ func (d *dialog) keyAsking(k tea.KeyPressMsg) tea.Cmd {
 }
 
 func (d *dialog) keyReady(m *Model, k tea.KeyPressMsg, in keymap.Intent) tea.Cmd {
+	if in == keymap.DialogAnswer {
+		if cmd, hasChosen := d.choose(m); hasChosen {
+			return cmd
+		}
+	}
+
 	phrase := d.phrase()
 	switch typed := d.input.Value(); {
+	case phrase == "" && d.typing() && in != keymap.DialogAnswer: // only a choice can be typed
+		d.input.key(k)
+	case phrase == "" && typed != "":
+		d.input = newInput("")
 	case phrase == "": // it is not possible
 		if in == keymap.DialogAnswer && d.again() {
 			m.close(d)
@@ -379,7 +389,7 @@ func (d *dialog) keyReady(m *Model, k tea.KeyPressMsg, in keymap.Intent) tea.Cmd
 		d.input.key(k)
 		d.err = ""
 		d.offer()
-		d.heed.strays = !mayAnswer(d.input.Value(), phrase, m.o.Theme) && len(d.complete) == 0
+		d.heed.strays = !mayAnswer(d.input.Value(), phrase, m.o.Theme) && len(d.complete) == 0 && !d.mayChoose(d.input.Value())
 	case phrase == yes && refuses(typed):
 		return d.leave(m)
 	case !answers(typed, phrase, m.o.Theme) && d.optional() && strings.TrimSpace(typed) != "":

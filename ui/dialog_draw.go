@@ -113,6 +113,9 @@ func (d *dialog) prompt(m *Model, width int) []line {
 	}
 
 	phrase, verb := d.phrase(), "continue"
+	if phrase == "" && d.typing() {
+		return append(d.busyLines(width), line{field: true})
+	}
 	if phrase == "" {
 		return nil
 	}
@@ -124,7 +127,7 @@ func (d *dialog) prompt(m *Model, width int) []line {
 	if d.heed.waits(m.o.Now()) { // reserve the rows for it
 		clear(rows)
 	}
-	return rows
+	return append(d.busyLines(width), rows...)
 }
 
 // aside returns what takes the place of the hint for a moment.

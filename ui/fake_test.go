@@ -132,7 +132,9 @@ func (n fakeRows) Cell(i, col int) table.Cell {
 }
 
 type fakeWorld struct {
-	context string // prod-eu if empty
+	asked   pane.ActMsg  // last
+	busy    actions.Busy // what a preview finds
+	context string       // prod-eu if empty
 
 	t          testing.TB
 	th         *theme.Theme
@@ -232,6 +234,7 @@ func (w *fakeWorld) Identity() pane.Identity {
 		ReadOnly: w.readOnly, Gen: w.gen, Health: []draw.Span{{Text: safe.Lit("+ API up  + etcd 3/3 "), Style: theme.Good}}}
 }
 func (w *fakeWorld) Confirm(a pane.ActMsg) pane.Question {
+	w.asked = a
 	return pane.Question{ActMsg: a, Where: pane.Destination{Name: safe.Lit("prod-eu")}, Name: a.Targets[0].Name,
 		Prepare: func(string) pane.Prepared {
 			plan := impact.Plan.Each(w.preview...)
@@ -239,7 +242,9 @@ func (w *fakeWorld) Confirm(a pane.ActMsg) pane.Question {
 				plan = impact.Plan.Each("The pod is deleted. Its owner makes another one.")
 			}
 			report := impact.Impact{Notes: append(plan, impact.Loss.Each(w.lost...)...), Workloads: w.workloads}.Report()
-			return pane.Prepared{Where: w.where, Report: report, Denied: w.denied, Override: w.override, Detail: w.detail, Forecast: w.forecaster}
+			busy := a.Action.Busy().Merge(w.busy)
+			return pane.Prepared{Where: w.where, Report: report, Denied: w.denied, Override: w.override, Detail: w.detail, Forecast: w.forecaster,
+				Busy: busy, BusyNames: busy.Names(3)}
 		},
 		Progress: func() actions.Progress {
 			if w.progress == nil {

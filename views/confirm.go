@@ -236,6 +236,9 @@ func (c *Catalog) prepare(ctx context.Context, a pane.ActMsg, input string, exam
 	found := c.preview(ctx, a, input, examined)
 
 	p := pane.Prepared{Denied: found.denied, Override: found.override, HasFailed: found.hasFailed, ByName: found.byName, Where: new(c.where(a, which))}
+	p.Busy = a.Action.WithBusy(a.Action.Busy().Merge(found.busy...)).Busy()
+	p.BusyNames = p.Busy.Names(3)
+
 	if p.IsRefused() {
 		if override := c.env.Cluster.Identity().Override; override != "" { // it may be the reason
 			p.Where.Description = safe.Sprintf("WARNING: %s", override)
@@ -251,7 +254,7 @@ func (c *Catalog) prepare(ctx context.Context, a pane.ActMsg, input string, exam
 	}
 
 	dropped := c.env.Runner.UndoDrop(a.Action)
-	found.impact.Notes = slices.Concat(notesOnUndo(a.Action, dropped), c.notesOnCluster(a, which), a.Notes, found.impact.Notes)
+	found.impact.Notes = slices.Concat(notesOnUndo(a.Action, dropped), c.notesOnCluster(a, which), a.Notes, a.Action.Busy().Notes(), found.impact.Notes)
 
 	p.Report, p.Forecast = found.impact.Report(), c.env.forecasterOf(a, found.outcomes, found.impact)
 	if a.Detail != nil {

@@ -28,6 +28,7 @@ type preparation struct {
 	outcomes []change.Outcome
 	shown    []actions.Preview // only what the second check needs
 	skipped  []skippedTarget
+	busy     []actions.Busy
 }
 
 // skippedTarget is one that cannot be changed, while others can.
@@ -57,6 +58,7 @@ func (c *Catalog) preview(ctx context.Context, a pane.ActMsg, input string, exam
 
 	for _, found := range c.env.Runner.Examine(ctx, a.Action, input, a.Targets, examined) {
 		refused := found.Refusal()
+		p.busy = append(p.busy, found.Busy)
 
 		switch {
 		case refused != nil && len(a.Targets) == 1:
@@ -73,7 +75,7 @@ func (c *Catalog) preview(ctx context.Context, a pane.ActMsg, input string, exam
 	}
 
 	if len(p.shown) == 0 {
-		return preparation{denied: summarizeReasons(reasons), hasFailed: p.hasFailed}
+		return preparation{denied: summarizeReasons(reasons), hasFailed: p.hasFailed, busy: p.busy}
 	}
 
 	p.impact.Add(p.shown[0].OfAll)

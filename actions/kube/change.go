@@ -56,6 +56,7 @@ func With(a actions.Action, change Change) actions.Action {
 	}
 	a.Verb, a.Loses = "patch", loss.OfWrites(ch.listWrites)
 	a.Undoable = !change.Final
+	a.Rereads = a.Undoable
 	a.Try = ch.preview
 	a.Do = ch.change
 	a.Verify = ch.changed
@@ -164,7 +165,7 @@ func variantOf(before, after *unstructured.Unstructured) string {
 // change edits the present version, if that overwrites only what was confirmed. The API server refuses the patch if the
 // object has changed since it was read. Then nothing has happened, and it is read again.
 func (a changing) change(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
-	var first impact.Facts // a later attempt overwrites nothing else, even without a confirmation
+	var first impact.Facts // without a confirmation, a later attempt overwrites nothing else
 
 	for left := attempts; ; left-- {
 		before, err := a.read(ctx, c, r.Target)
@@ -179,7 +180,12 @@ func (a changing) change(ctx context.Context, c *cluster.Cluster, r actions.Requ
 		if left == attempts {
 			first = overwrites
 		}
-		if err := cmp.Or(r.Check(overwrites), actions.CheckFacts(first, overwrites)); err != nil {
+		if r.WasAsked() {
+			err = r.Check(overwrites)
+		} else {
+			err = actions.CheckFacts(first, overwrites)
+		}
+		if err != nil {
 			return "", err
 		}
 		all := edits.Between(before.Object, after.Object)

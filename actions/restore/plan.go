@@ -121,6 +121,9 @@ func buildPlan(ctx context.Context, c *cluster.Cluster, objects []*savedObject, 
 		if selected, decided := choices[keyOf(it.target).id()]; decided && !selected && it.included() {
 			it.deselect("deselected")
 		}
+		if it.fate == overwritten && actions.BusyIn(ctx).Skips(it.target.String()) {
+			it.skip("keeps changing")
+		}
 	}
 
 	p.propagate(ctx)

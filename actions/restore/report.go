@@ -35,7 +35,7 @@ func (e *execution) reportStep() actions.Step {
 		Verb:    "get",
 		Timeout: readyTimeout + time.Minute,
 		Do: func(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
-			restored := slices.DeleteFunc(slices.Clone(e.items), func(it *item) bool { return !it.hasSteps() })
+			restored := slices.DeleteFunc(slices.Clone(e.items), func(it *item) bool { return !it.hasSteps() || slices.Contains(e.skipped, it) })
 			return e.describeResult(restored, awaitReady(ctx, c, r, restored)), nil
 		},
 	}

@@ -53,12 +53,13 @@ func (r *Restore) Action() actions.Action {
 		AmountsTo:      func(string) *actions.Action { return new(kube.NewApply(nil).Action()) },
 		Loses:          loss.OfWrites(r.listWrites),
 		Undoable:       true,
+		Rereads:        true,
 		Permission:     r.listPermissions,
 		Preview:        r.preview,
 		Steps: func(ctx context.Context, c *cluster.Cluster, request actions.Request) ([]actions.Step, error) {
 			p := r.latestPlan()
 			if !request.IsDryRun() {
-				if err := p.checkUnchanged(ctx, c); err != nil {
+				if err := p.checkUnchanged(ctx, c, request.Busy()); err != nil {
 					return nil, err
 				}
 			}

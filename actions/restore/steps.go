@@ -1,7 +1,6 @@
 package restore
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -14,7 +13,6 @@ import (
 	"fathom/actions/kube"
 	"fathom/cluster"
 	"fathom/internal/kube/nested"
-	"fathom/internal/run"
 )
 
 // admissionTimeout is how long the API server may take to notice a new namespace, CRD or ServiceAccount.
@@ -24,6 +22,7 @@ const admissionTimeout = 15 * time.Second
 type execution struct {
 	*plan
 	surprises []string // what is not as it was saved
+	skipped   []*item  // because they have changed since the confirmation
 }
 
 func (p *plan) buildSteps() ([]actions.Step, error) {
@@ -46,7 +45,7 @@ func (p *plan) buildSteps() ([]actions.Step, error) {
 		}
 
 		if it.relinks {
-			relinks = append(relinks, relinkStep(it))
+			relinks = append(relinks, e.relinkStep(it))
 		}
 	}
 
@@ -55,30 +54,6 @@ func (p *plan) buildSteps() ([]actions.Step, error) {
 	}
 
 	return append(slices.Concat(writes, relinks), e.reportStep()), nil
-}
-
-// checkUnchanged stops a restore before its first step if any object that it overwrites has changed since the confirmation.
-func (p *plan) checkUnchanged(ctx context.Context, c *cluster.Cluster) error {
-	errs := make([]error, len(p.items))
-
-	run.Each(context.Background(), run.MostAtOnce, p.items, func(i int, it *item) {
-		if it.fate != overwritten {
-			return
-		}
-		if now, err := actions.GetObject(ctx, c, it.liveTarget(), ""); err == nil { // otherwise its step reports the error
-			errs[i] = it.checkUnchanged(now)
-		}
-	})
-
-	return cmp.Or(errs...)
-}
-
-func (it *item) checkUnchanged(now *unstructured.Unstructured) error {
-	if it.live != nil && revert(now, it.live) != nil {
-		return actions.Outdated(it.target.String() + " has changed since the confirmation, and was not overwritten.")
-	}
-
-	return nil
 }
 
 func reserveStep(it *item) actions.Step {
@@ -185,14 +160,11 @@ func (e *execution) overwriteStep(it *item) actions.Step {
 	}
 }
 
-// overwrite changes an object unless someone else has since the confirmation showed the difference.
+// overwrite changes an object, as far as [plan.admit] allows that.
 func (e *execution) overwrite(ctx context.Context, c *cluster.Cluster, r actions.Request, it *item) (string, error) {
 	for left := conflictAttempts; ; left-- {
 		now, err := actions.GetObject(ctx, c, r.Target, "")
 		if err != nil {
-			return "", err
-		}
-		if err := it.checkUnchanged(now); err != nil {
 			return "", err
 		}
 
@@ -205,15 +177,22 @@ func (e *execution) overwrite(ctx context.Context, c *cluster.Cluster, r actions
 		copyField(body, it.saved, "metadata", "annotations", corev1.LastAppliedConfigAnnotation)
 		it.requestClusterIPs(body)
 
+		if err := e.admit(ctx, c, r, it, now, body); err != nil {
+			return e.skipping(it, err)
+		}
+
 		r.Target.UID = string(now.GetUID())
 		undo, err := kube.KeepChanged(r, now, body)
 		if err != nil {
-			return "", err
+			return e.skipping(it, err)
 		}
 
 		result, err := writeObject(ctx, c, r, body)
 		if err == nil {
 			kube.KeepVersion(r, undo, result.stored)
+		}
+		if apierrors.IsConflict(err) && left == 1 && !it.needsConfirmation(r.Busy()) {
+			return e.skipping(it, actions.Refuse("%s is written faster than fathom can follow.", it.target))
 		}
 		if !apierrors.IsConflict(err) || left == 1 {
 			e.noteOmissions(it, result)
@@ -222,7 +201,7 @@ func (e *execution) overwrite(ctx context.Context, c *cluster.Cluster, r actions
 	}
 }
 
-func relinkStep(it *item) actions.Step {
+func (e *execution) relinkStep(it *item) actions.Step {
 	what := "field managers"
 	if len(it.owners) > 0 {
 		what = "owners and field managers"
@@ -235,6 +214,10 @@ func relinkStep(it *item) actions.Step {
 		Optional: true,
 		Target:   it.target,
 		Do: func(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
+			if slices.Contains(e.skipped, it) {
+				return it.target.String() + " was skipped", nil
+			}
+
 			message := done
 			err := patchObject(ctx, c, r, func(o *unstructured.Unstructured) error {
 				if !it.isOwnCreation(o) && !hasManager(o, overwriteManager) {

@@ -63,7 +63,11 @@ func factsOfPods(c Change, e ending) (facts impact.Facts) {
 	for _, pod := range e.pods {
 		own := podKind.target(pod.Namespace, pod.Name).Object()
 		if metav1.GetControllerOfNoCopy(pod) == nil && !ownership.IsFinished(pod) {
-			facts = append(facts, impact.Fact{Of: own, Part: "no controller", Version: string(pod.UID), Text: own.String() + " would not be re-created."})
+			fact := impact.Fact{Of: own, Part: "no controller", Version: string(pod.UID), Text: own.String() + " would not be re-created."}
+			if isDependent := len(pod.OwnerReferences) > 0 && !e.leavesNode; isDependent {
+				fact.Varies = impact.VariesInNumber
+			}
+			facts = append(facts, fact)
 		}
 
 		for _, volume := range localVolumes(pod) {
@@ -110,7 +114,12 @@ func (d *dependent) fact(isIrreplaceable bool) impact.Fact {
 	own := d.kind.target(d.namespace, d.name).Object()
 	fact := impact.Fact{Of: own, Part: "deleted", Version: string(d.uid), Text: own.String() + " would be deleted too."}
 
-	if d.controlled && !isIrreplaceable && !slices.Contains(dataKinds, d.kind) {
+	if holdsData := isIrreplaceable || slices.Contains(dataKinds, d.kind); holdsData {
+		return fact
+	}
+
+	fact.Varies = impact.VariesInNumber
+	if d.controlled {
 		fact.Of.Name, fact.Version = "", ""
 	}
 

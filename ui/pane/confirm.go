@@ -106,6 +106,10 @@ type Prepared struct {
 	ByName bool
 	// Forecast says what the change will break. It is nil for an action that writes no objects.
 	Forecast *Forecaster
+	// Busy has the choices for what has changed since the targets were selected or first confirmed. BusyNames are some of
+	// those, as untrusted text, or "".
+	Busy      actions.Busy
+	BusyNames string
 }
 
 // IsRefused reports whether no answer can confirm the action.

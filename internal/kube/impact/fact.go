@@ -19,7 +19,17 @@ type Fact struct {
 	Text string
 	// IsGeneral marks a fact whose text is only needed if no more particular one is new.
 	IsGeneral bool
+	Varies    Variation
 }
+
+// Variation says how a fact may change again and again without harm. The user can accept that in advance.
+type Variation uint8
+
+// The variations. The zero value means that each new fact needs a confirmation.
+const (
+	VariesInValue  Variation = iota + 1 // an overwritten value, which undo can record
+	VariesInNumber                      // a dependent that holds no data, of which its owner may gain more
+)
 
 // Facts are in the order in which the user should hear of them.
 type Facts []Fact
