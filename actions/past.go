@@ -178,6 +178,9 @@ func (r *Runner) pastUntil(ctx context.Context, last func(*journal.Event) bool) 
 		default:
 			p.open = true
 			p.Status, p.Message = Unknown.String(), "No outcome recorded: still running in another fathom process, or interrupted."
+			if kept[e.AuditID] && a[annotationInParts] != "" {
+				p.Message += r.describeProgress(e.AuditID)
+			}
 		}
 		if id := a[annotationUndoes]; id != "" && p.Status == Done.String() && !undone[p.did.id] {
 			undone[id] = true
@@ -329,59 +332,6 @@ type Undo struct {
 	Batch *KeyBatch `json:"batch,omitempty"`
 }
 
-// IsOfEtcd reports whether it is the change of etcd keys, and not of an object.
-func (u *Undo) IsOfEtcd() bool { return u.Batch != nil }
-
-// OneKey returns the only etcd key in the record, or nil. It also returns nil if undo has to read the old value from etcd.
-func (u *Undo) OneKey() *BatchKey {
-	if u.Batch == nil || len(u.Batch.Keys) != 1 || u.Batch.Keys[0].WasAt != nil {
-		return nil
-	}
-
-	return u.Batch.Keys[0]
-}
-
-// KeyBatch is a change of one or more etcd keys, in the order of their writes.
-type KeyBatch struct {
-	Keys []*BatchKey `json:"keys"`
-	// EtcdID is the cluster ID in hex. Clusters that were set up alike share it, so KubeUID has the UID of kube-system in
-	// that etcd, if there is one.
-	EtcdID  string `json:"etcdID"`
-	KubeUID string `json:"kubeUID,omitempty"`
-}
-
-// BatchKey is one key of a [KeyBatch].
-type BatchKey struct {
-	Name []byte    `json:"name"`          // it need not be UTF-8
-	Was  *KeyValue `json:"was,omitempty"` // nil if the key was created
-	Is   *KeyValue `json:"is,omitempty"`  // nil if the key was deleted
-	// WasAt is the key of the batch that now has the old value, if that is masked.
-	WasAt       []byte `json:"wasAt,omitempty"`
-	WasLease    int64  `json:"wasLease,omitempty"`
-	IsLease     int64  `json:"isLease,omitempty"`
-	WasRevision int64  `json:"wasRevision,omitempty"`
-	Revision    int64  `json:"revision,omitempty"` // 0 unless the write is known to be made
-}
-
-// Digests are kept only in memory.
-type Digests = journal.Digests
-
-// KeyValue is a value of an etcd key without its secrets.
-type KeyValue struct {
-	Text   string `json:"text,omitempty"`
-	Binary []byte `json:"binary,omitempty"` // in place of Text
-	Masked bool   `json:"masked,omitempty"` // Text has masks in place of a part of the value, or of all of it
-}
-
-// Bytes returns the value, or nil for a nil receiver.
-func (v *KeyValue) Bytes() []byte {
-	if v == nil {
-		return nil
-	}
-
-	return append([]byte(v.Text), v.Binary...)
-}
-
 // objectFormat is the format of the records of objects, which older versions of fathom can read too.
 const objectFormat = 1
 
@@ -412,28 +362,8 @@ func decodeUndo(kept []byte) (*Undo, error) {
 	if stored.Key != nil {
 		stored.Batch = stored.Key.batch()
 	}
+	if stored.IsOfEtcd() && stored.Format <= 3 {
+		stored.completeFormat3()
+	}
 	return &stored.Undo, nil
-}
-
-// format2Key is the change of an etcd key in an undo record of format 2.
-type format2Key struct {
-	Name     []byte    `json:"name"`
-	Was      *KeyValue `json:"was"`
-	Is       *KeyValue `json:"is"`
-	Lease    int64     `json:"lease"` // no change gave an existing key another
-	Revision int64     `json:"revision"`
-	EtcdID   string    `json:"etcdID"`
-	KubeUID  string    `json:"kubeUID"`
-}
-
-func (k *format2Key) batch() *KeyBatch {
-	key := &BatchKey{Name: k.Name, Was: k.Was, Is: k.Is, Revision: k.Revision}
-	if k.Was != nil {
-		key.WasLease = k.Lease
-	}
-	if k.Is != nil {
-		key.IsLease = k.Lease
-	}
-
-	return &KeyBatch{Keys: []*BatchKey{key}, EtcdID: k.EtcdID, KubeUID: k.KubeUID}
 }

@@ -5,16 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
+	"slices"
+	"strings"
 	"time"
 
-	"go.etcd.io/etcd/api/v3/mvccpb"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"fathom/actions"
 	"fathom/cluster"
 	"fathom/internal/figure"
 	"fathom/internal/kube/impact"
-	"fathom/internal/run"
 	"fathom/watchers/etcd/codec"
 )
 
@@ -28,13 +28,18 @@ const (
 const mostSampled = 5
 
 // Batch changes one key or many, in as many transactions as etcd needs. Each write requires that its key is as the confirmation
-// saw it. One undo record covers all, also if the batch is interrupted.
+// saw it, unless the user has chosen to include it. One undo record covers all, also if the batch is interrupted.
 type Batch struct {
 	id, title string
 	subject
 	undoes actions.Undone
 	grant  time.Duration // the TTL of a lease that is granted first, or 0
 	plan   planner
+
+	isUndo bool
+	// isForOneVersion means that its one write was made for the version that was read, as an edit is. Another version is a conflict,
+	// and no reason to ask again.
+	isForOneVersion bool
 }
 
 // subject is what a batch or an export applies to.
@@ -73,49 +78,94 @@ func (s subject) open(ctx context.Context, c *cluster.Cluster) (*keySpace, error
 
 type planner func(context.Context, *keySpace) (batchPlan, error)
 
-// batchPlan is what a batch would write now. A copy precedes the deletion of its original.
+// batchPlan is what a batch would write now.
 type batchPlan struct {
-	writes []batchWrite
-	notes  impact.Notes
-	stale  []string // selected keys that are left out, because they were written after they were shown
+	writes  []batchWrite // see [keyChange]
+	notes   impact.Notes
+	remarks []remark
+	skipped skips
+	stale   []string // selected keys that have changed since they were shown
+	same    []string // selected keys that need no write
+	// whyStale is the error if the only key is left out as stale. It may be nil.
+	whyStale error
 }
 
-// batchWrite gives a key a new state.
-type batchWrite struct {
-	key string
-	was *mvccpb.KeyValue // nil if the key is created
-	is  *keyState        // nil if the key is deleted
-
-	beginsMove bool // the next write deletes its original
+// remark is a sentence with the number and a sample of some keys.
+type remark struct {
+	level  impact.Level
+	format string
+	keys   []string
 }
 
-type keyState struct {
-	value      []byte
-	lease      int64
-	isNewLease bool // see Batch.grant
-	isSecret   bool // the value is masked under the name that it comes from
+func (p *batchPlan) note(level impact.Level, format string, keys []string) {
+	p.remarks = append(p.remarks, remark{level, format, keys})
+}
+
+// allNotes returns the notes, and the remarks that have any keys.
+func (p batchPlan) allNotes() impact.Notes {
+	notes := slices.Clone(p.notes)
+	for _, r := range p.remarks {
+		if len(r.keys) > 0 {
+			notes = append(notes, r.level.Says(fmt.Sprintf(r.format, figure.Plural(len(r.keys), "key"), figure.Some(r.keys, mostSampled))))
+		}
+	}
+
+	return notes
+}
+
+// leaveOut removes the changes of stale keys that the user has not included, and of the keys that the user skips.
+func (p *batchPlan) leaveOut(busy actions.Busy) {
+	p.stale = slices.DeleteFunc(p.stale, func(key string) bool { return busy.Includes(busyName(key)) })
+	if len(p.stale) == 0 && busy.Choice != actions.Skip {
+		return
+	}
+
+	stale, leftOut := sets.New(p.stale...), sets.New[string]()
+	isSkipped := func(w batchWrite) bool { return busy.Skips(busyName(w.key)) }
+
+	var writes []batchWrite
+	for change := range changesOf(p.writes) {
+		switch {
+		case busy.Skips(busyName(change.name())), slices.ContainsFunc(change, isSkipped):
+			p.skipped.add(skipChosen, change.name())
+		case stale.Has(change.name()):
+			p.skipped.add(skipStale, change.name())
+		default:
+			writes = append(writes, change...)
+			continue
+		}
+
+		leftOut.Insert(change[0].key)
+	}
+
+	p.writes = writes
+	for i := range p.remarks {
+		p.remarks[i].keys = slices.DeleteFunc(p.remarks[i].keys, leftOut.Has)
+	}
 }
 
 // Action returns the action, which only works on [Batch.Target].
 func (b *Batch) Action() actions.Action {
 	return writingKeys(actions.Action{
 		ID: b.id, Title: b.title, Undoes: b.undoes, WritesInParts: true, PreviewTimeout: time.Minute, Timeout: time.Hour,
-		Try: b.preview, Loses: lossOfEach(b.loss), Do: b.do,
+		Try: b.preview, Do: b.do,
 	})
 }
 
-// writingKeys adds to an action what all share that call [Batch.write].
+// writingKeys adds to an action what all share that run a [Batch].
 func writingKeys(a actions.Action) actions.Action {
 	a.Verb = "txn"
 	a.Etcd = true
 	a.Resources = []string{"keys"}
 	a.Undoable = true
+	a.Rereads = true
 	a.Verify = actions.VerifyAsNoted
 
 	return a
 }
 
-func (b *Batch) read(ctx context.Context, c *cluster.Cluster) (batchPlan, *keySpace, error) {
+// read returns a refusal beside a plan without writes.
+func (b *Batch) read(ctx context.Context, c *cluster.Cluster, busy actions.Busy) (batchPlan, *keySpace, error) {
 	if b.name == "" {
 		return batchPlan{}, nil, actions.Refuse("the key name must not be empty")
 	}
@@ -129,45 +179,81 @@ func (b *Batch) read(ctx context.Context, c *cluster.Cluster) (batchPlan, *keySp
 	if _, isRefusal := errors.AsType[*actions.Refusal](err); err != nil && !isRefusal {
 		err = actions.Unsent(err)
 	}
-	if err == nil && len(plan.writes) == 0 {
-		err = plan.refuseEmpty()
+	if err != nil {
+		return batchPlan{}, nil, err
 	}
 
-	return plan, space, err
+	for i := range plan.writes {
+		plan.writes[i].readAt = space.header.GetRevision()
+	}
+
+	plan.leaveOut(busy)
+	if len(plan.writes) == 0 {
+		return plan, space, b.refuseEmpty(plan)
+	}
+	return plan, space, nil
 }
 
-func (p batchPlan) refuseEmpty() error {
-	if len(p.stale) == 0 {
+func (b *Batch) refuseEmpty(plan batchPlan) error {
+	switch skipped := strings.Join(b.describeSkips(plan), " "); {
+	case plan.whyStale != nil:
+		return plan.whyStale
+	case skipped == "":
 		return actions.Refuse("no key would change")
+	case b.isUndo:
+		return actions.Refuse("nothing can be undone. %s", skipped)
+	default:
+		return actions.Refuse("No key would change. %s", skipped)
 	}
-
-	return actions.Refuse("No key would change. %s", p.describeStale())
 }
 
-func (p batchPlan) describeStale() string {
-	return fmt.Sprintf("Skipping %s written after being shown: %s. Reload with Ctrl-R and select again.",
-		figure.Plural(len(p.stale), "key"), figure.Some(p.stale, mostSampled))
+func (b *Batch) describeSkips(plan batchPlan) []string {
+	if b.isUndo {
+		return plan.skipped.sentences("Undo leaves out", mostSampled)
+	}
+
+	return plan.skipped.sentences("Skipping", mostSampled)
+}
+
+// examine returns the preview without the notes that list the writes.
+func (b *Batch) examine(ctx context.Context, c *cluster.Cluster) (p actions.Preview, plan batchPlan, err error) {
+	plan, _, err = b.read(ctx, c, actions.BusyIn(ctx))
+
+	if len(plan.stale) > 0 {
+		names := make([]string, len(plan.stale))
+		for i, key := range plan.stale {
+			names[i] = busyName(key)
+		}
+		p.Busy = actions.BusyParts(names, actions.Include)
+	}
+	if err != nil {
+		return p, plan, err
+	}
+
+	p.Notes = append(impact.Warning.Each(b.describeSkips(plan)...), plan.allNotes()...)
+	p.Facts = plan.facts()
+	p.Loss = new(recordOf(c, plan.writes).loss(plan.writes))
+
+	return p, plan, nil
 }
 
 func (b *Batch) preview(ctx context.Context, c *cluster.Cluster, _ actions.Target, _ string) (actions.Preview, error) {
-	plan, _, err := b.read(ctx, c)
+	p, plan, err := b.examine(ctx, c)
 	if err != nil {
-		return actions.Preview{}, err
+		return p, err
 	}
 
 	var notes impact.Notes
-	for _, group := range plan.byEffect() {
+	for _, group := range byEffect(plan.writes) {
 		notes = append(notes, impact.Plan.Says(fmt.Sprintf("%s will be %s: %s.", figure.Plural(len(group.keys), "key"), group.verb, figure.Some(group.keys, mostSampled))))
 	}
-	if len(plan.stale) > 0 {
-		notes = append(notes, impact.Warning.Says(plan.describeStale()))
-	}
-	notes = append(notes, plan.notes...)
+
+	p.Notes = append(notes, p.Notes...)
 	if len(plan.writes) > maxOperations {
-		notes = append(notes, impact.Routine.Says("This takes several transactions, so clients may see a part of the change. It can be stopped between them."))
+		p.Notes = append(p.Notes, impact.Routine.Says("This takes several transactions, so clients may see a part of the change. It can be stopped between them."))
 	}
 
-	return actions.Preview{Notes: notes, Facts: plan.facts()}, nil
+	return p, nil
 }
 
 // effect is the keys to which the same happens.
@@ -176,104 +262,33 @@ type effect struct {
 	keys []string
 }
 
-func (p batchPlan) byEffect() (all []effect) {
+func byEffect(writes []batchWrite) (all []effect) {
 	for _, verb := range []string{"created", "changed", "deleted"} {
-		group := effect{verb: verb}
-		for _, w := range p.writes {
-			if w.verb() == verb {
-				group.keys = append(group.keys, w.key)
-			}
-		}
-
-		if len(group.keys) > 0 {
-			all = append(all, group)
+		if keys := keysWhere(writes, func(w batchWrite) bool { return w.verb() == verb }); len(keys) > 0 {
+			all = append(all, effect{verb, keys})
 		}
 	}
 
 	return all
 }
 
-func (w batchWrite) verb() string {
-	switch {
-	case w.is == nil:
-		return "deleted"
-	case w.was == nil:
-		return "created"
-	default:
-		return "changed"
-	}
-}
+// staleFact is new for a key that changes after the confirmation, and would then be left out.
+func staleFact(key string) impact.Fact { return keyFact(key, "skipped", "") }
 
-// keepsLease reports whether a key exists before and after the write, with the same lease or without one.
-func (w batchWrite) keepsLease() bool {
-	return w.was != nil && w.is != nil && w.is.lease == w.was.Lease
-}
-
-// action returns the action on a single key that the write amounts to, for the user's rules.
-func (w batchWrite) action() string {
-	return map[string]string{"created": IDPutKey, "changed": IDEditKey, "deleted": IDDeleteKey}[w.verb()]
-}
-
-func (p batchPlan) facts() impact.Facts {
-	facts := make(impact.Facts, len(p.writes))
-	for i, w := range p.writes {
-		facts[i] = impact.Fact{
-			Of: impact.Object{Kind: "Key", Name: w.key}, Part: w.verb(), Version: strconv.FormatInt(w.was.GetModRevision(), 10),
-			Text: "Key " + w.key + " was written meanwhile.",
+// facts returns what [batchRun.admit] compares, other than the losses.
+func (p batchPlan) facts() (facts impact.Facts) {
+	for change := range changesOf(p.writes) {
+		facts = append(facts, selectionFact(change.name()))
+		for _, w := range change {
+			facts = append(facts, w.stateFact())
 		}
 	}
 
-	// A key that becomes stale after the confirmation must not drop out silently.
+	for _, key := range p.same {
+		facts = append(facts, selectionFact(key))
+	}
 	for _, key := range p.stale {
-		facts = append(facts, impact.Fact{Of: impact.Object{Kind: "Key", Name: key}, Part: "skipped", Text: "Key " + key + " was written meanwhile."})
+		facts = append(facts, selectionFact(key), staleFact(key))
 	}
-
 	return facts
-}
-
-func (b *Batch) loss(ctx context.Context, c *cluster.Cluster, _ actions.Target, _ string) (actions.Loss, error) {
-	plan, _, err := b.read(ctx, c)
-	if _, isRefusal := errors.AsType[*actions.Refusal](err); isRefusal { // nothing will be sent
-		return actions.Loss{}, nil
-	} else if err != nil {
-		return actions.Loss{}, err
-	}
-
-	loss := recordOf(c, plan.writes).loss()
-	bypasses := map[bool]bool{} // by whether it is a deletion
-
-	for _, w := range plan.writes {
-		target := keyTarget(w.key)
-		loss.Effects = append(loss.Effects, actions.RuleEffect{Action: w.action(), On: target})
-
-		if isDeletion := w.is == nil; ofKubernetes(c, w.key) && !bypasses[isDeletion] {
-			bypasses[isDeletion] = true
-			loss.MustName = true
-			loss.Notes = append(loss.Notes, beneath(c, target, isDeletion)...)
-		}
-	}
-
-	return loss, nil
-}
-
-// lossOfEach returns the safety check for keys or leases, whose losses are independent of each other.
-func lossOfEach(lose func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (actions.Loss, error)) actions.LossCheck {
-	return func(ctx context.Context, c *cluster.Cluster, query actions.LossQuery) []actions.Loss {
-		losses := make([]actions.Loss, len(query.Targets))
-
-		run.Each(context.Background(), run.MostAtOnce, query.Targets, func(i int, t actions.Target) {
-			loss, err := lose(ctx, c, t, query.Input)
-			if err == nil {
-				losses[i] = loss
-				return
-			}
-
-			// After a conflict, nothing is sent for this target.
-			if _, isConflict := errors.AsType[*actions.ConflictError](err); !isConflict {
-				losses[i].Unread = err
-			}
-		})
-
-		return losses
-	}
 }

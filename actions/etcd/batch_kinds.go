@@ -4,15 +4,17 @@ import (
 	gobytes "bytes"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"fathom/actions"
-	"fathom/internal/figure"
 	"fathom/internal/kube/impact"
 	"fathom/internal/mask"
+	"fathom/internal/run"
+	"fathom/internal/xslices"
 	"fathom/watchers/etcd/codec"
 )
 
@@ -44,8 +46,8 @@ func Stem(spans []Span) string {
 	return stem
 }
 
-// readSelected returns the keys in some spans, except those that were written after they were shown, which it notes as stale.
-func (p *batchPlan) readSelected(ctx context.Context, space *keySpace, spans []Span) (current []*mvccpb.KeyValue, err error) {
+// readSelected returns the keys in some spans, and notes those that have changed since they were shown.
+func (p *batchPlan) readSelected(ctx context.Context, space *keySpace, spans []Span) ([]*mvccpb.KeyValue, error) {
 	shownAt := map[string]int64{}
 	for _, span := range spans {
 		if !span.IsPrefix {
@@ -54,16 +56,20 @@ func (p *batchPlan) readSelected(ctx context.Context, space *keySpace, spans []S
 	}
 
 	kvs, err := space.within(ctx, spans)
-	for _, kv := range kvs {
+	written := xslices.Filter(kvs, func(kv *mvccpb.KeyValue) bool {
 		shown := shownAt[string(kv.Key)]
-		if shown != 0 && kv.ModRevision > shown {
+		return shown != 0 && kv.ModRevision > shown
+	})
+
+	isAsShown := make([]bool, len(written))
+	run.Each(ctx, run.MostAtOnce, written, func(i int, kv *mvccpb.KeyValue) { isAsShown[i] = space.isAsShown(ctx, kv, shownAt[string(kv.Key)]) })
+
+	for i, kv := range written {
+		if !isAsShown[i] {
 			p.stale = append(p.stale, string(kv.Key))
-		} else {
-			current = append(current, kv)
 		}
 	}
-
-	return current, err
+	return kvs, err
 }
 
 // DeleteKeys returns the batch that deletes keys and prefixes.
@@ -107,10 +113,6 @@ func (t renaming) plan(ctx context.Context, space *keySpace) (plan batchPlan, er
 		isOriginal[string(kv.Key)] = true
 	}
 
-	for _, key := range plan.stale {
-		isOriginal[key] = true
-	}
-
 	for _, name := range names {
 		if name == "" || isOriginal[name] {
 			return plan, actions.Refuse("the new name %q is empty or is among the selected keys: enter another", name)
@@ -135,7 +137,7 @@ func (t renaming) plan(ctx context.Context, space *keySpace) (plan batchPlan, er
 			leased = append(leased, names[i])
 		}
 
-		plan.writes = append(plan.writes, batchWrite{key: names[i], was: existing[names[i]], is: is, beginsMove: t.isMove})
+		plan.writes = append(plan.writes, batchWrite{key: names[i], was: existing[names[i]], is: is, from: kv, beginsMove: t.isMove})
 		if t.isMove {
 			plan.writes = append(plan.writes, batchWrite{key: string(kv.Key), was: kv})
 		}
@@ -150,13 +152,6 @@ func (t renaming) plan(ctx context.Context, space *keySpace) (plan batchPlan, er
 // masks reports whether a value is masked because of its key's name.
 func (s *keySpace) masks(key string, value []byte) bool {
 	return codec.IsSecretKey(key, s.cluster.Etcd().Prefix()) || mask.SecretAt(key, value)
-}
-
-// note adds a sentence with the number and a sample of some keys, if there are any.
-func (p *batchPlan) note(level impact.Level, format string, keys []string) {
-	if len(keys) > 0 {
-		p.notes = append(p.notes, level.Says(fmt.Sprintf(format, figure.Plural(len(keys), "key"), figure.Some(keys, mostSampled))))
-	}
 }
 
 // ImportKeys returns the batch that gives keys the values in a file. It deletes no key.
@@ -197,13 +192,13 @@ func (v values) plan(ctx context.Context, space *keySpace) (plan batchPlan, err 
 		return plan, err
 	}
 
-	var same, emptied, unleased []string
+	var emptied, unleased []string
 	for i, kv := range v {
 		was, is := existing[names[i]], &keyState{value: kv.Value}
 
 		switch {
 		case was != nil && gobytes.Equal(was.Value, kv.Value):
-			same = append(same, names[i])
+			plan.same = append(plan.same, names[i])
 			continue
 		case was != nil:
 			is.lease = was.Lease
@@ -221,7 +216,7 @@ func (v values) plan(ctx context.Context, space *keySpace) (plan batchPlan, err 
 	}
 
 	plan.note(impact.Warning, "The value will be emptied for %s: %s.", emptied)
-	plan.note(impact.Plan, "The value is already the same for %s: %s.", same)
+	plan.note(impact.Plan, "The value is already the same for %s: %s.", slices.Clone(plan.same))
 	plan.note(impact.Warning, "The lease no longer exists for %s, which will never expire: %s.", unleased)
 	return plan, nil
 }
@@ -242,7 +237,9 @@ func LeaseKeys(spans []Span, lease Lease) *Batch {
 
 		for _, kv := range kvs {
 			if lease.TTL > 0 || kv.Lease != lease.ID {
-				plan.writes = append(plan.writes, batchWrite{key: string(kv.Key), was: kv, is: lease.stateWith(kv.Value)})
+				plan.writes = append(plan.writes, batchWrite{key: string(kv.Key), was: kv, is: lease.stateWith(kv.Value), from: kv})
+			} else {
+				plan.same = append(plan.same, string(kv.Key))
 			}
 		}
 
@@ -253,7 +250,7 @@ func LeaseKeys(spans []Span, lease Lease) *Batch {
 
 // CreateKey returns the batch that creates a key with a lease.
 func CreateKey(key, value string, lease Lease) *Batch {
-	return &Batch{id: IDPutLeased, title: "Create key", subject: subject{name: key}, grant: lease.TTL, plan: func(ctx context.Context, space *keySpace) (plan batchPlan, err error) {
+	return &Batch{id: IDPutLeased, title: "Create key", subject: subject{name: key}, grant: lease.TTL, isForOneVersion: true, plan: func(ctx context.Context, space *keySpace) (plan batchPlan, err error) {
 		existing, err := space.named(ctx, []string{key})
 		if err != nil {
 			return plan, err

@@ -17,16 +17,13 @@ import (
 	"fathom/watchers/etcd/keys"
 )
 
-// maxOperations is the default of etcd's --max-txn-ops.
-const maxOperations = 128
-
 const noQuorumForRead = "linearizable read failed on all etcd members (%v): this requires quorum"
 
 // Span is one key, or all keys with a prefix.
 type Span struct {
 	Key      string
 	IsPrefix bool
-	// ShownAt is the revision as of which the user has seen one key. A change skips the key if it is newer. 0 accepts any.
+	// ShownAt is the revision as of which the user has seen one key. A change skips the key if it differs now. 0 accepts any.
 	ShownAt int64
 }
 
@@ -37,7 +34,8 @@ type keySpace struct {
 	header  *pb.ResponseHeader
 	saved   *keys.Reader // replaces cluster and member, for an export of a saved state
 
-	keys, bytes int // that are held; see [keySpace.hold]
+	keys, bytes int    // that are held; see [keySpace.hold]
+	limit       extent // of a transaction
 }
 
 // readKey reads a key linearizably. It returns nil if the key does not exist.
@@ -62,7 +60,7 @@ func openKeySpace(ctx context.Context, c *cluster.Cluster, key string) (*keySpac
 			return resp.GetHeader(), err
 		})
 
-	return &keySpace{cluster: c, member: member, header: header}, err
+	return &keySpace{cluster: c, member: member, header: header, limit: extent{maxOperations, maxTransactionBytes}}, err
 }
 
 // openSavedKeySpace returns a key space that only supports [keySpace.eachPage].
@@ -79,7 +77,7 @@ func (s *keySpace) perTransaction() int {
 		return 1
 	}
 
-	return maxOperations
+	return max(s.limit.operations, 1)
 }
 
 func (s *keySpace) read(ctx context.Context, req *pb.RangeRequest) (*pb.RangeResponse, error) {
@@ -96,6 +94,24 @@ func (s *keySpace) read(ctx context.Context, req *pb.RangeRequest) (*pb.RangeRes
 		return nil, refuseRead(Span{Key: string(req.Key)})
 	}
 	return resp, s.explain(err)
+}
+
+// versionAt returns a key as it was at a revision. It returns nil if the key was absent, or if that cannot be read, as after a compaction.
+func (s *keySpace) versionAt(ctx context.Context, key string, revision int64) *mvccpb.KeyValue {
+	ctx, cancel := context.WithTimeout(ctx, actions.ReadTimeout)
+	defer cancel()
+
+	resp, err := s.member.KV().Range(ctx, &pb.RangeRequest{Key: []byte(key), Revision: revision})
+	if err != nil || len(resp.Kvs) == 0 || resp.Kvs[0].ModRevision > revision {
+		return nil
+	}
+
+	return resp.Kvs[0]
+}
+
+// isAsShown reports whether a key still has the value and the lease that it had at an earlier revision.
+func (s *keySpace) isAsShown(ctx context.Context, kv *mvccpb.KeyValue, shownAt int64) bool {
+	return hasSameContent(kv, s.versionAt(ctx, string(kv.Key), shownAt))
 }
 
 func isDenied(err error) bool { return errors.Is(rpctypes.Error(err), rpctypes.ErrPermissionDenied) }
@@ -203,11 +219,19 @@ func (s *keySpace) within(ctx context.Context, spans []Span) (all []*mvccpb.KeyV
 func (s *keySpace) named(ctx context.Context, names []string) (map[string]*mvccpb.KeyValue, error) {
 	found := map[string]*mvccpb.KeyValue{}
 
-	for chunk := range slices.Chunk(names, s.perTransaction()) {
+	for len(names) > 0 {
+		chunk := names[:min(len(names), s.perTransaction())]
+
 		kvs, err := s.readChunk(ctx, chunk)
+		if errors.Is(err, rpctypes.ErrTooManyOps) && len(chunk) > 1 {
+			s.limit.shrink(extent{operations: len(chunk)}, err)
+			continue
+		}
 		if err != nil {
 			return nil, err
 		}
+
+		names = names[len(chunk):]
 		if err := s.hold(kvs, len(kvs)); err != nil {
 			return nil, err
 		}

@@ -177,10 +177,10 @@ func TestUndoOfFormat2Records(t *testing.T) {
 
 func TestMoveThatStopsBetweenACopyAndItsDeletionSaysSo(t *testing.T) {
 	copyAndDeletion := []batchWrite{{beginsMove: true}, {}}
-	parts := splitIntoTransactions(slices.Repeat(copyAndDeletion, 2), 1, "moved")
+	writes := slices.Repeat(copyAndDeletion, 2)
 
 	for i, want := range []string{"nothing was changed", "0 of 2 keys moved, and 1 only copied;", "1 of 2 keys moved;", "1 of 2 keys moved, and 1"} {
-		testactions.WantContains(t, parts[i].before.describeEnd(), want)
+		testactions.WantContains(t, progress{verb: "moved", total: 2}.after(writes[:i]).describeEnd(), want)
 	}
 }
 

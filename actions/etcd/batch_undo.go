@@ -1,19 +1,10 @@
 package etcd
 
 import (
-	gobytes "bytes"
-	"cmp"
-	"context"
-	"crypto/sha256"
 	"fmt"
 	"slices"
-	"strconv"
-
-	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"fathom/actions"
-	"fathom/cluster"
-	"fathom/internal/figure"
 	"fathom/internal/kube/impact"
 	"fathom/internal/mask"
 )
@@ -44,7 +35,7 @@ func Back(u *actions.Undo, secrets map[string]string) (actions.Action, actions.T
 
 	kept := u.OneKey()
 	if kept == nil {
-		batch := &Batch{id: "undo.keys", title: "Undo", subject: subjectOfUndo(u), undoes: undoes, plan: planUndo(u, undoState.planAll)}
+		batch := &Batch{id: "undo.keys", title: "Undo", subject: subjectOfUndo(u), undoes: undoes, isUndo: true, plan: planUndo(u, undoState.planAll)}
 		return batch.Action(), batch.Target(), "", nil
 	}
 
@@ -69,59 +60,13 @@ func Back(u *actions.Undo, secrets map[string]string) (actions.Action, actions.T
 	}
 
 	batchFor := oneKey(func(t actions.Target, input string) *Batch {
-		return &Batch{subject: subject{name: t.Name}, plan: planUndo(u, func(s undoState) (batchPlan, error) { return s.planOne(kept, []byte(input)) })}
+		plan := planUndo(u, func(s undoState) (batchPlan, error) { return s.planOne(kept, []byte(input)) })
+		return &Batch{subject: subject{name: t.Name}, isForOneVersion: true, plan: plan}
 	})
 
 	return batchFor.complete(actions.Action{
 		ID: id, Title: "Undo", Undoes: undoes, Input: amountsTo.Input, AmountsTo: func(string) *actions.Action { return &amountsTo },
 	}), target, value, nil
-}
-
-// undoState is what an undo decides on.
-type undoState struct {
-	record *actions.Undo
-	byName map[string]*actions.BatchKey
-	now    map[string]*mvccpb.KeyValue
-	alive  map[int64]bool
-}
-
-// planUndo returns a planner that reads the keys and leases of a record, and passes them to decide.
-func planUndo(u *actions.Undo, decide func(undoState) (batchPlan, error)) planner {
-	return func(ctx context.Context, space *keySpace) (batchPlan, error) {
-		if err := checkCluster(space.cluster.RecognizeEtcd(ctx), u.Batch); err != nil {
-			return batchPlan{}, err
-		}
-
-		state := undoState{record: u, byName: map[string]*actions.BatchKey{}}
-		var names []string
-		var leases []int64
-		for _, kept := range u.Batch.Keys {
-			state.byName[string(kept.Name)] = kept
-			names = append(names, string(kept.Name))
-			leases = append(leases, kept.WasLease)
-		}
-
-		var err error
-		if state.now, err = space.named(ctx, names); err != nil {
-			return batchPlan{}, err
-		}
-		if state.alive, err = space.aliveLeases(ctx, leases); err != nil {
-			return batchPlan{}, err
-		}
-
-		return decide(state)
-	}
-}
-
-func checkCluster(here *cluster.Recognition, batch *actions.KeyBatch) error {
-	isOtherEtcd := strconv.FormatUint(here.EtcdID, 16) != batch.EtcdID
-	isOtherKube := batch.KubeUID != "" && here.Etcd.UID != "" && batch.KubeUID != here.Etcd.UID
-
-	if isOtherEtcd || isOtherKube {
-		return actions.Refuse("this change was made in another etcd cluster (%s): connect to it first", batch.EtcdID)
-	}
-
-	return nil
 }
 
 // planOne only ever overwrites what the change has written, so nothing else can be overwritten while its confirmation is open.
@@ -133,7 +78,7 @@ func (s undoState) planOne(kept *actions.BatchKey, value []byte) (batchPlan, err
 	case mayBeUnsent:
 		return batchPlan{}, actions.Refuse("%s is already in its previous state", key)
 	case why != "":
-		return batchPlan{}, &actions.ConflictError{Reason: fmt.Sprintf("%s %s: nothing was sent", key, why)}
+		return batchPlan{}, &actions.ConflictError{Reason: fmt.Sprintf("%s %s: nothing was sent", key, s.describeChange(kept, why))}
 	case !s.alive[kept.WasLease]: // without it, a lock or a registration would stay for ever
 		return batchPlan{}, actions.Refuse("cannot undo: %s belonged to lease %x, which has expired", key, kept.WasLease)
 	}
@@ -149,7 +94,22 @@ func (s undoState) planOne(kept *actions.BatchKey, value []byte) (batchPlan, err
 		plan.notes = impact.Notes{impact.Plan.Says(fmt.Sprintf("%s will get its previous value (%s).", key, valueSize(value))), write.leaseNote()}
 	}
 
+	s.notePresumed(&plan)
 	return plan, nil
+}
+
+// describeChange completes a sentence about a key, for a result of [undoState.changedSince].
+func (s undoState) describeChange(kept *actions.BatchKey, why string) string {
+	switch kv := s.now[string(kept.Name)]; why {
+	case skipDeleted:
+		return "was deleted since this change"
+	case skipRecreated:
+		return fmt.Sprintf("was created again since this change, at revision %d", kv.CreateRevision)
+	case skipUnproven:
+		return fmt.Sprintf("has a masked value that another client may have written, at revision %d", kv.ModRevision)
+	default:
+		return fmt.Sprintf("was written since this change, at revision %d", kv.ModRevision)
+	}
 }
 
 // revert returns the write that gives a key its old state, with this value.
@@ -166,83 +126,93 @@ func (s undoState) revert(kept *actions.BatchKey, value []byte) batchWrite {
 
 // planAll takes back the writes that were made and still stand. It leaves all other keys as they are.
 func (s undoState) planAll() (plan batchPlan, err error) {
-	var changed, expired []string
+	isOriginal := map[string]bool{}
+	for _, kept := range s.record.Batch.Keys {
+		if kept.IsMoved {
+			isOriginal[string(kept.From)] = true
+		}
+	}
 
 	for _, kept := range slices.Backward(s.record.Batch.Keys) {
-		name := string(kept.Name)
-		value, isKnown := s.oldValue(kept)
-
 		switch {
-		case s.isUntouched(kept):
-		case s.changedSince(kept) != "" || !isKnown:
-			changed = append(changed, name)
-		case !s.alive[kept.WasLease]:
-			expired = append(expired, name)
-		default:
-			plan.writes = append(plan.writes, s.revert(kept, value))
+		case kept.IsMoved:
+			s.planMoveBack(&plan, kept)
+		case !isOriginal[string(kept.Name)]:
+			plan.add(s.reversalOf(kept))
 		}
 	}
 
-	for _, left := range []effect{{"written since", changed}, {"whose lease has expired", expired}} {
-		if len(left.keys) > 0 {
-			text := fmt.Sprintf("Undo leaves out %s %s: %s.", figure.Plural(len(left.keys), "key"), left.verb, figure.Some(left.keys, mostSampled))
-			plan.notes = append(plan.notes, impact.Warning.Says(text))
-		}
-	}
-	if len(plan.writes) == 0 && len(plan.notes) > 0 {
-		return plan, actions.Refuse("nothing can be undone. %s", plan.notes[0].Text)
-	}
-
+	s.notePresumed(&plan)
 	return plan, nil
 }
 
-// isUntouched reports whether an interrupted batch has not reached a key, or the key is as before anyway.
-func (s undoState) isUntouched(kept *actions.BatchKey) bool {
-	kv := s.now[string(kept.Name)]
-	if kept.Was == nil || kv == nil {
-		return kept.Was == nil && kv == nil
-	}
-
-	hasOldValue := !kept.Was.Masked && gobytes.Equal(kv.Value, kept.Was.Bytes()) && kv.Lease == kept.WasLease
-	return hasOldValue || kv.ModRevision == kept.WasRevision
+// reversal is what undo does with one key. Without a write and a reason, the key is already as before.
+type reversal struct {
+	key    string
+	write  *batchWrite
+	whyNot string
 }
 
-// changedSince says how a key differs from what the batch has left, or returns "".
-func (s undoState) changedSince(kept *actions.BatchKey) string {
-	switch kv := s.now[string(kept.Name)]; {
-	case kept.Is == nil && kv == nil:
-		return ""
-	case kept.Is == nil:
-		return fmt.Sprintf("was created again since this change, at revision %d", kv.CreateRevision)
-	case kv == nil:
-		return "was deleted since this change"
-	case kv.Lease != kept.IsLease || !s.hasWrittenValue(kept, kv):
-		return fmt.Sprintf("was written since this change, at revision %d", kv.ModRevision)
+func (p *batchPlan) add(r reversal) {
+	p.skipped.add(r.whyNot, r.key)
+	if r.write != nil {
+		p.writes = append(p.writes, *r.write)
+	}
+}
+
+// reversalOf accepts nil.
+func (s undoState) reversalOf(kept *actions.BatchKey) reversal {
+	if kept == nil || s.isUntouched(kept) {
+		return reversal{}
+	}
+
+	r := reversal{key: string(kept.Name)}
+	value, whyUnknown := s.oldValue(kept)
+
+	switch whyChanged := s.changedSince(kept); {
+	case whyChanged != "":
+		r.whyNot = whyChanged
+	case whyUnknown != "":
+		r.whyNot = whyUnknown
+	case !s.alive[kept.WasLease]:
+		r.whyNot = skipExpired
 	default:
-		return ""
+		r.write = new(s.revert(kept, value))
+		r.write.from = s.now[string(kept.WasAt)]
 	}
+
+	return r
 }
 
-// hasWrittenValue reports whether a key provably has the value that the batch wrote.
-func (s undoState) hasWrittenValue(kept *actions.BatchKey, kv *mvccpb.KeyValue) bool {
-	if !kept.Is.Masked {
-		return gobytes.Equal(kv.Value, kept.Is.Bytes())
-	}
-	if digest, ok := s.record.Digests[string(kept.Name)]; ok {
-		return digest == sha256.Sum256(kv.Value)
+// planMoveBack takes a value from its copy only in one change with giving it to the original.
+func (s undoState) planMoveBack(plan *batchPlan, copied *actions.BatchKey) {
+	removal := s.reversalOf(copied)
+	restore := s.reversalOf(s.byName[string(copied.From)])
+	original := s.now[string(copied.From)]
+
+	// An interrupted move or undo leaves the value in both keys. Rewriting the original proves that it still has the value.
+	if removal.write != nil && hasSameContent(original, removal.write.was) {
+		is := &keyState{value: original.Value, lease: original.Lease, isSecret: copied.Is.Masked}
+		restore = reversal{write: &batchWrite{key: string(copied.From), was: original, is: is}}
 	}
 
-	return kv.ModRevision == kept.Revision
+	switch isMovedBack := original != nil && s.isUntouched(copied); {
+	case isMovedBack && restore.write == nil:
+		return
+	case removal.write != nil && restore.write == nil:
+		removal = reversal{key: removal.key, whyNot: skipWithoutHome}
+	case removal.write != nil:
+		restore.write.beginsMove = true
+		restore.write.from = removal.write.was
+	}
+
+	plan.add(restore)
+	plan.add(removal)
 }
 
-func (s undoState) oldValue(kept *actions.BatchKey) (value []byte, isKnown bool) {
-	if kept.WasAt == nil {
-		return kept.Was.Bytes(), true
-	}
+func (s undoState) notePresumed(plan *batchPlan) {
+	isPresumed := func(w batchWrite) bool { return s.evidence[s.byName[w.key]] == presumed }
 
-	holder := s.byName[string(kept.WasAt)]
-	if holder == nil || s.changedSince(holder) != "" {
-		return nil, false
-	}
-	return cmp.Or(s.now[string(kept.WasAt)], &mvccpb.KeyValue{}).Value, true
+	plan.note(impact.Warning, "The change was interrupted, and fathom cannot prove that it wrote the masked value of %s. "+
+		"Each was written exactly once since, so undo takes it for its own: %s.", keysWhere(plan.writes, isPresumed))
 }

@@ -57,10 +57,9 @@ func onlySize(value []byte) *actions.KeyValue {
 	return &actions.KeyValue{Text: new(mask.Options).Mark(string(value)), Masked: true}
 }
 
-// learnSecrets is for a value that repeats a secret which only another value names.
-func learnSecrets(writes []batchWrite) *mask.Masker {
-	secrets := &mask.Masker{}
-	learn := func(key string, value []byte) { secrets.Learn(map[string]any{path.Base(key): string(value)}) }
+// learn is for a value that repeats a secret which only another value names.
+func (r *batchRecord) learn(writes []batchWrite) {
+	learn := func(key string, value []byte) { r.secrets.Learn(map[string]any{path.Base(key): string(value)}) }
 
 	for _, w := range writes {
 		learn(w.key, w.was.GetValue())
@@ -68,11 +67,9 @@ func learnSecrets(writes []batchWrite) *mask.Masker {
 			learn(w.key, w.is.value)
 		}
 	}
-
-	return secrets
 }
 
-// maskRepeated masks the result of [learnSecrets] in a kept value.
+// maskRepeated masks what [batchRecord.learn] has found in a kept value.
 func maskRepeated(kept *actions.KeyValue, secrets *mask.Masker) *actions.KeyValue {
 	text := string(kept.Bytes())
 

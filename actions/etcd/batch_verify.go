@@ -9,6 +9,7 @@ import (
 
 	"fathom/actions"
 	"fathom/cluster"
+	"fathom/internal/figure"
 )
 
 // verify reads one key of a transaction whose answer was lost, because that is made as a whole or not at all.
@@ -16,7 +17,7 @@ func (t *transaction) verify(ctx context.Context, c *cluster.Cluster) (actions.S
 	write := t.writes[0]
 	made := t.before.after(t.writes)
 
-	return actions.Settle(ctx, func(ctx context.Context) (actions.Status, string, error) {
+	status, finding, err := actions.Settle(ctx, func(ctx context.Context) (actions.Status, string, error) {
 		kv, err := readKey(ctx, c, write.key)
 		if err != nil {
 			return actions.Unknown, "", err
@@ -34,6 +35,12 @@ func (t *transaction) verify(ctx context.Context, c *cluster.Cluster) (actions.S
 			return status, finding, nil
 		}
 	})
+
+	if finding == "" && !t.isOnlyWrite() { // etcd cannot be read
+		inDoubt := max(made.done-t.before.done, 1)
+		finding = fmt.Sprintf("%s, with %s more in the last transaction; undo that in :journal, or repeat the action", t.before.describe(), figure.Count(inDoubt))
+	}
+	return status, finding, err
 }
 
 // judge says whether a write was made, given its key's present state. kv is nil if there is no such key.
@@ -47,7 +54,7 @@ func (w batchWrite) judge(kv *mvccpb.KeyValue) (actions.Status, string) {
 		return actions.Done, fmt.Sprintf("%s no longer exists", key)
 	case kv == nil:
 		return actions.Unknown, fmt.Sprintf("%s was deleted; the result of this write is unknown", key)
-	case kv.ModRevision == w.was.GetModRevision():
+	case kv.ModRevision == w.was.GetModRevision(), w.comparesContent && hasSameContent(kv, w.was):
 		return actions.Unknown, fmt.Sprintf("%s is unchanged at revision %d", key, kv.ModRevision)
 	case w.is == nil && kv.CreateRevision > w.was.ModRevision:
 		return actions.Unknown, fmt.Sprintf("%s was deleted, then re-created at revision %d", key, kv.CreateRevision)

@@ -1,14 +1,13 @@
 package etcd
 
 import (
-	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"fathom/actions"
@@ -16,284 +15,266 @@ import (
 	"fathom/internal/figure"
 )
 
-// maxTransactionBytes leaves room below the default of etcd's --max-request-bytes. A larger write is sent alone.
-const maxTransactionBytes = 1 << 20
+// batchRun sends the writes of one request. Before each transaction, the undo record on disk has all its writes as they are
+// sent, so the run can be killed at any point.
+type batchRun struct {
+	*Batch
+	request actions.Request
+	space   *keySpace
+	record  *batchRecord
 
-// transaction is a part of a batch.
-type transaction struct {
-	writes []batchWrite
-	before progress // of the transactions that precede it
+	sent     []batchWrite // known to be made
+	pending  []batchWrite // in the order of sending
+	skipped  skips
+	made     progress
+	revision int64 // of the last transaction that was made
+
+	transactions int  // that were made
+	isRecorded   bool // the record on disk has pending as it is now
+	hasRecord    bool
+	recordIsDue  time.Time
 }
 
-// progress counts keys as the user has selected them, so a move's copy and deletion are one.
-type progress struct {
-	verb        string // "moved"
-	done, total int
-	isHalfMoved bool // one more key is copied, and not yet deleted
-}
-
-func (p progress) after(writes []batchWrite) progress {
-	for _, w := range writes {
-		p.isHalfMoved = w.beginsMove
-		if !w.beginsMove {
-			p.done++
-		}
-	}
-
-	return p
-}
-
-func (p progress) hasBegun() bool { return p.done > 0 || p.isHalfMoved }
-
-func (p progress) String() string {
-	return fmt.Sprintf("%s of %s %s", figure.Count(p.done), figure.Plural(p.total, "key"), p.verb)
-}
-
-// describeEnd says what has happened if no more is written.
-func (p progress) describeEnd() string {
-	if !p.hasBegun() {
-		return "nothing was changed"
-	}
-
-	text := p.String()
-	if p.isHalfMoved {
-		text += ", and 1 only copied"
-	}
-	return text + "; undo that in :journal, or repeat the action"
-}
-
-func (b *Batch) verb() string {
-	verbs := map[string]string{IDDeleteKey: "deleted", IDCopyKeys: "copied", IDMoveKeys: "moved", IDImportKeys: "imported"}
-	return cmp.Or(verbs[b.id], "changed")
-}
-
-func (w batchWrite) size() int {
-	size := 3 * len(w.key) // it is also compared, and read after a conflict
-	if w.is != nil {
-		size += len(w.is.value)
-	}
-
-	return size
-}
-
-func splitIntoTransactions(writes []batchWrite, mostWrites int, verb string) (all []*transaction) {
-	size := 0
-	made := progress{verb: verb, total: progress{}.after(writes).done}
-
-	for i, w := range writes {
-		size += w.size()
-		if i == 0 || size > maxTransactionBytes || len(all[len(all)-1].writes) == mostWrites {
-			all = append(all, &transaction{before: made})
-			size = w.size()
-		}
-
-		last := all[len(all)-1]
-		last.writes = append(last.writes, w)
-		made = made.after(writes[i : i+1])
-	}
-
-	return all
-}
-
-// isOnlyWrite reports whether the whole batch is one write.
-func (t *transaction) isOnlyWrite() bool {
-	return t.before.total == 1 && !t.before.hasBegun() && !t.writes[0].beginsMove
-}
-
-func (b *Batch) do(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
-	plan, space, err := b.read(ctx, c)
+func (b *Batch) do(ctx context.Context, c *cluster.Cluster, request actions.Request) (string, error) {
+	plan, space, err := b.read(ctx, c, request.Busy())
 	if err != nil {
 		return "", err
 	}
-	if err := r.Check(plan.facts()); err != nil {
+
+	r := &batchRun{Batch: b, request: request, space: space, record: recordOf(c, plan.writes), skipped: plan.skipped}
+	if err := r.admit(plan); err != nil {
+		return "", err
+	}
+	if err := request.CheckRules(ctx, actions.Loss{Effects: effectsOf(r.pending)}); err != nil {
+		return "", err
+	}
+	if err := r.grantLease(ctx); err != nil {
 		return "", err
 	}
 
-	return b.write(ctx, space, r, plan)
+	r.made = progress{verb: b.verb(), total: progress{}.after(r.pending).done}
+	if err := r.sendAll(ctx); err != nil {
+		return "", err
+	}
+
+	return r.result()
 }
 
-// write keeps the undo record, sends the transactions, and says what they did.
-func (b *Batch) write(ctx context.Context, space *keySpace, r actions.Request, plan batchPlan) (message string, err error) {
-	if err := b.grantLease(ctx, space, plan.writes); err != nil {
-		return "", err
-	}
-
-	record := recordOf(space.cluster, plan.writes)
+func (r *batchRun) sendAll(ctx context.Context) error {
+	// In the end, the record has only what was written or is in doubt, or else undo would re-create a key that another client
+	// has deleted.
 	var doubtful []batchWrite
-	if undo := record.undo(b.Target()); undo != nil {
-		if err := r.Keep(undo); err != nil {
-			return "", err
+	defer func() {
+		r.pending = doubtful
+		if r.hasRecord {
+			r.request.KeepAfter(r.undo())
+		}
+	}()
+
+	for len(r.pending) > 0 {
+		if r.request.Stopping() || ctx.Err() != nil {
+			return &actions.StoppedError{Reason: "stopped: " + r.made.describeEnd()}
+		}
+		if err := r.keepRecord(); err != nil {
+			return err
 		}
 
-		defer func() {
-			undo.Batch.Keys = record.sent(doubtful)
-			r.KeepAfter(undo)
-		}()
+		txn := &transaction{writes: r.space.firstTransaction(r.pending), before: r.made}
+		r.request.Tell(r.made.String(), 0, 0) // the numbers would be shown as bytes
+		r.request.NoteVerifier(txn.verify)
+
+		resp, err := txn.commit(ctx, r.space)
+
+		switch {
+		case err != nil && actions.Judge(err).Ambiguous:
+			doubtful = txn.writes
+		case err != nil:
+			err = r.noteRefusal(txn, err)
+		case resp.Succeeded:
+			r.noteMade(txn, resp.GetHeader().GetRevision())
+		default:
+			err = r.noteConflict(txn, resp)
+		}
+		if err != nil {
+			return err
+		}
 	}
 
-	var revision int64
-	for _, txn := range splitIntoTransactions(plan.writes, space.perTransaction(), b.verb()) {
-		if r.Stopping() || ctx.Err() != nil {
-			return "", &actions.StoppedError{Reason: "stopped: " + txn.before.describeEnd()}
-		}
+	return nil
+}
 
-		r.Tell(txn.before.String(), 0, 0) // the numbers would be shown as bytes
-		r.NoteVerifier(txn.verify)
-		if revision, err = txn.commit(ctx, space); err != nil {
-			if actions.Judge(err).Ambiguous {
-				doubtful = txn.writes
+// keepRecord writes the undo record if it lacks a pending write. It also saves the progress, in at most a tenth of the time.
+func (r *batchRun) keepRecord() error {
+	began := time.Now()
+	if r.isRecorded && began.Before(r.recordIsDue) {
+		return nil
+	}
+
+	undo := r.undo()
+	if undo == nil || len(undo.Batch.Keys) == 0 {
+		return nil
+	}
+
+	err := r.request.Keep(undo)
+	switch {
+	case err != nil && !r.made.hasBegun():
+		return err
+	case err != nil && !r.isRecorded:
+		return &actions.StoppedError{Reason: fmt.Sprintf("stopped, because %v: %s", err, r.made.describeEnd())}
+	}
+
+	r.isRecorded = true
+	r.hasRecord = true
+	r.recordIsDue = began.Add(10 * time.Since(began))
+
+	return nil
+}
+
+// undo returns the record of what was sent and what is pending, or nil if there can be none.
+func (r *batchRun) undo() *actions.Undo {
+	number := r.transactions
+	for rest := r.pending; len(rest) > 0; number++ {
+		txn := r.space.firstTransaction(rest)
+		for _, w := range txn {
+			if w.kept != nil {
+				w.kept.Transaction = number
 			}
-			return "", err
 		}
+		rest = rest[len(txn):]
+	}
 
-		for _, w := range txn.writes {
-			record.noteRevision(w.key, revision)
+	return r.record.undo(r.Target(), slices.Concat(r.sent, r.pending), r.made)
+}
+
+func (r *batchRun) noteMade(txn *transaction, revision int64) {
+	for _, w := range txn.writes {
+		if w.kept != nil {
+			w.kept.Revision = revision
 		}
 	}
 
-	message = plan.describeResult(revision)
-	if len(plan.stale) > 0 {
-		message += fmt.Sprintf("; skipped %s written after being shown", figure.Plural(len(plan.stale), "key"))
+	r.sent = append(r.sent, txn.writes...)
+	r.pending = r.pending[len(txn.writes):]
+	r.made = r.made.after(txn.writes)
+	r.revision = revision
+	r.transactions++
+}
+
+// noteRefusal goes on with smaller transactions if that can help.
+func (r *batchRun) noteRefusal(txn *transaction, err error) error {
+	isTooLarge := r.space.limit.shrink(extentOf(txn.writes), err)
+	isOneChange := progress{}.after(txn.writes).done <= 1
+
+	switch {
+	case isTooLarge && !isOneChange:
+		r.isRecorded = false
+	case isTooLarge && r.isUndo: // the other keys can still go back
+		r.skipped.add(skipTooLarge, keyChange(txn.writes).name())
+		r.replace(txn, nil)
+	default:
+		return fmt.Errorf("%w; %s", err, r.made.describeEnd())
+	}
+
+	return nil
+}
+
+// noteConflict queues a rejected transaction's writes again, as far as their keys allow. Those with a conflict go first, while
+// what was read of them is fresh.
+func (r *batchRun) noteConflict(txn *transaction, resp *pb.TxnResponse) error {
+	now, isRead := txn.versionsIn(resp)
+	isWritten := func(w batchWrite) bool { return now.of(w).GetModRevision() != w.was.GetModRevision() }
+
+	outcome := "; etcd rejected the write, and " + r.made.describeEnd()
+	if !isRead || !slices.ContainsFunc(txn.writes, isWritten) {
+		return &actions.ConflictError{Reason: "A key was modified concurrently" + outcome}
+	}
+	if w := txn.writes[0]; r.isForOneVersion && !r.mayGoOn(w, now) {
+		change, advice := describeConflict(w.key, w.was.GetModRevision(), now.of(w))
+		return &actions.ConflictError{Reason: change + outcome + advice}
+	}
+
+	var retried, others []batchWrite
+	var found outdating
+
+	for change := range changesOf(r.wholeChangesOf(txn)) {
+		if slices.ContainsFunc(change, isWritten) {
+			retried = append(retried, r.resolve(change, now, &found)...)
+		} else {
+			others = append(others, change...)
+		}
+	}
+
+	if err := r.outdated(found); err != nil {
+		return err
+	}
+
+	r.replace(txn, append(retried, others...))
+	return nil
+}
+
+// wholeChangesOf returns the writes of a transaction. On kine, it adds the deletion that follows a copy.
+func (r *batchRun) wholeChangesOf(txn *transaction) []batchWrite {
+	if last := txn.writes[len(txn.writes)-1]; last.beginsMove {
+		return r.pending[:len(txn.writes)+1]
+	}
+
+	return txn.writes
+}
+
+// mayGoOn reports whether a batch for one version of a key can be sent to the present one.
+func (r *batchRun) mayGoOn(w batchWrite, now keyVersions) bool {
+	kv := now.of(w)
+	isIncluded := kv != nil && r.request.Busy().Includes(busyName(w.key))
+
+	return isIncluded || hasSameContent(w.was, kv)
+}
+
+// replace puts other writes in the place of a transaction that was not made.
+func (r *batchRun) replace(txn *transaction, writes []batchWrite) {
+	old := r.wholeChangesOf(txn)
+	r.made.total += progress{}.after(writes).done - progress{}.after(old).done
+	r.made.isHalfMoved = r.made.isHalfMoved && len(writes) > 0
+
+	r.pending = r.pending[len(old)-len(writes):] // there are never more than before
+	copy(r.pending, writes)
+	r.isRecorded = false
+}
+
+// result names the skipped keys in further lines, which stay on screen.
+func (r *batchRun) result() (string, error) {
+	const mostNamed = 20
+
+	skipped := r.skipped.sentences("Skipped", mostNamed)
+	if len(r.sent) == 0 {
+		return "", &actions.ConflictError{Reason: strings.Join(append([]string{"No key was left to change."}, skipped...), " ")}
+	}
+
+	message := describeResult(r.sent, r.revision)
+	if len(skipped) > 0 {
+		message += "; skipped " + figure.Plural(r.skipped.count(), "key") + "\n" + strings.Join(skipped, "\n")
 	}
 	return message, nil
 }
 
-func (p batchPlan) describeResult(revision int64) string {
-	if len(p.writes) == 1 {
-		return p.writes[0].describeResult(revision)
-	}
-
-	var done []string
-	for _, group := range p.byEffect() {
-		done = append(done, figure.Plural(len(group.keys), "key")+" "+group.verb)
-	}
-	return fmt.Sprintf("%s, at revision %d", strings.Join(done, ", "), revision)
-}
-
-func (w batchWrite) describeResult(revision int64) string {
-	key := keyTarget(w.key)
-	if w.is == nil {
-		return fmt.Sprintf("%s was deleted at revision %d; its last value is readable at revision %d until the next compaction", key, revision, w.was.ModRevision)
-	}
-	if w.was == nil {
-		return fmt.Sprintf("%s was created at revision %d (%s)", key, revision, valueSize(w.is.value))
-	}
-
-	text := fmt.Sprintf("%s was written at revision %d (previously %d), size %s", key, revision, w.was.ModRevision, valueSize(w.is.value))
-	if w.keepsLease() && w.is.lease != 0 {
-		text += fmt.Sprintf("; it keeps lease %x", w.is.lease)
-	}
-	return text
-}
-
 // grantLease leaves nothing behind if the batch fails, because a lease without keys expires.
-func (b *Batch) grantLease(ctx context.Context, space *keySpace, writes []batchWrite) error {
-	if b.grant == 0 {
+func (r *batchRun) grantLease(ctx context.Context) error {
+	if r.grant == 0 || len(r.pending) == 0 {
 		return nil
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, actions.WriteTimeout)
 	defer cancel()
 
-	lease, err := space.member.Lease().LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: int64(b.grant / time.Second)})
+	lease, err := r.space.member.Lease().LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: int64(r.grant / time.Second)})
 	if err != nil {
-		return actions.Settled(fmt.Errorf("grant a lease through %s: %w", space.member.Endpoint, rpctypes.Error(err)))
+		return actions.Settled(fmt.Errorf("grant a lease through %s: %w", r.space.member.Endpoint, rpctypes.Error(err)))
 	}
 
-	for _, w := range writes {
+	for _, w := range r.pending {
 		w.is.lease = lease.ID
+		if w.kept != nil {
+			w.kept.IsLease = lease.ID
+		}
 	}
 	return nil
-}
-
-func (t *transaction) request(isKine bool) *pb.TxnRequest {
-	req := &pb.TxnRequest{}
-
-	for _, w := range t.writes {
-		key := []byte(w.key)
-		op := &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: key}}}
-		if w.is != nil {
-			op.Request = &pb.RequestOp_RequestPut{RequestPut: w.put(isKine)}
-		}
-
-		seen := &pb.Compare_ModRevision{ModRevision: w.was.GetModRevision()}
-		req.Compare = append(req.Compare, &pb.Compare{Result: pb.Compare_EQUAL, Target: pb.Compare_MOD, Key: key, TargetUnion: seen})
-		req.Success = append(req.Success, op)
-		req.Failure = append(req.Failure, &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: key, KeysOnly: true}}})
-	}
-
-	return req
-}
-
-// put names a lease that the key keeps only for kine, which lacks IgnoreLease. etcd may require the permission to write
-// all keys of a lease that is named.
-func (w batchWrite) put(isKine bool) *pb.PutRequest {
-	if w.keepsLease() && !isKine {
-		return &pb.PutRequest{Key: []byte(w.key), Value: w.is.value, IgnoreLease: true}
-	}
-
-	return &pb.PutRequest{Key: []byte(w.key), Value: w.is.value, Lease: w.is.lease}
-}
-
-// commit does not use clientv3, which retries requests.
-func (t *transaction) commit(ctx context.Context, space *keySpace) (revision int64, err error) {
-	ctx, cancel := context.WithTimeout(ctx, actions.WriteTimeout)
-	defer cancel()
-
-	resp, err := space.member.KV().Txn(ctx, t.request(space.isKine()))
-	if err != nil {
-		err = fmt.Errorf("write through %s: %w", space.member.Endpoint, rpctypes.Error(err))
-		if !actions.Judge(err).Ambiguous {
-			err = fmt.Errorf("%w; %s", err, t.before.describeEnd())
-		}
-		return 0, err
-	}
-	if resp.Succeeded {
-		return resp.GetHeader().GetRevision(), nil
-	}
-
-	return 0, t.conflict(resp)
-}
-
-// conflict names a key for which etcd has rejected the transaction.
-func (t *transaction) conflict(resp *pb.TxnResponse) error {
-	outcome := "; etcd rejected the write, and " + t.before.describeEnd()
-
-	for i, answer := range resp.Responses {
-		read := answer.GetResponseRange()
-		if read == nil {
-			continue
-		}
-
-		var now *mvccpb.KeyValue
-		if len(read.Kvs) > 0 {
-			now = read.Kvs[0]
-		}
-
-		change, advice := describeConflict(t.writes[i].key, t.writes[i].was.GetModRevision(), now)
-		if change == "" {
-			continue
-		}
-		if !t.isOnlyWrite() {
-			advice = ""
-		}
-		return &actions.ConflictError{Reason: change + outcome + advice}
-	}
-
-	return &actions.ConflictError{Reason: "A key was modified concurrently" + outcome}
-}
-
-// describeConflict says how a key has changed since it was seen at a mod revision, or returns "". advice ends the message
-// if no other key is written.
-func describeConflict(name string, seen int64, now *mvccpb.KeyValue) (change, advice string) {
-	switch key := keyTarget(name); {
-	case now.GetModRevision() == seen:
-		return "", ""
-	case seen == 0:
-		return fmt.Sprintf("%s already exists (create revision %d, mod revision %d)", key, now.CreateRevision, now.ModRevision), ". Edit the key instead"
-	case now == nil:
-		return fmt.Sprintf("%s was deleted after it was read at revision %d", key, seen), ""
-	default:
-		return fmt.Sprintf("%s was modified at revision %d, after it was read at revision %d", key, now.ModRevision, seen), ". Reload the key"
-	}
 }

@@ -21,8 +21,9 @@ import (
 // initial value for the dialog, if it asks for one.
 const (
 	detailValue = "value"
-	detailNoun  = "noun" // see [subject]
-	absent      = "0"    // the ResourceVersion of a key that must not exist
+	detailNoun  = "noun"  // see [subject]
+	detailShown = "shown" // see [AsConfirmed]
+	absent      = "0"     // the ResourceVersion of a key that must not exist
 )
 
 // compactRevKey is where API servers coordinate compactions. It is outside of their prefix (apiserver,
@@ -103,95 +104,97 @@ func beneath(c *cluster.Cluster, t actions.Target, deleting bool) impact.Notes {
 		"An undecodable value breaks every list request for that kind, which stalls controllers."))
 }
 
-// oneKey makes the batch of one write for a target and an input. Its plan has a precondition of its own, so it needs no
-// facts, and its notes describe the write.
+// oneKey makes the batch of one write for a target and an input. The notes of its plan describe the write.
 type oneKey func(t actions.Target, input string) *Batch
 
 // complete adds to an action what all actions on one key share.
 func (batchFor oneKey) complete(a actions.Action) actions.Action {
 	a = writingKeys(a)
 	a.RiskOf = riskOfWrite
-	a.Preview = batchFor.preview
+	a.Try = batchFor.preview
 	a.Do = batchFor.do
-	a.Loses = lossOfEach(func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (actions.Loss, error) {
-		return batchFor(t, input).loss(ctx, c, t, input)
-	})
 
 	return a
 }
 
-func (batchFor oneKey) preview(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (impact.Notes, error) {
-	plan, _, err := batchFor(t, input).read(ctx, c)
+func (batchFor oneKey) preview(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (actions.Preview, error) {
+	p, _, err := batchFor(t, input).examine(ctx, c)
 	if errors.Is(err, rpctypes.ErrPermissionDenied) {
-		return nil, actions.Refuse("denied by etcd: %v", err)
+		return p, actions.Refuse("denied by etcd: %v", err)
 	}
 
-	return plan.notes, err
+	return p, err
 }
 
 func (batchFor oneKey) do(ctx context.Context, c *cluster.Cluster, r actions.Request) (string, error) {
-	batch := batchFor(r.Target, r.Input)
-
-	plan, space, err := batch.read(ctx, c)
+	message, err := batchFor(r.Target, r.Input).do(ctx, c, r)
 	if errors.Is(err, errSameValue) {
 		return fmt.Sprintf("%s already has this value: nothing was sent", r.Target), nil
 	}
-	if err != nil {
-		return "", err
-	}
 
-	return batch.write(ctx, space, r, plan)
+	return message, err
 }
 
-// seenKeyPlanner plans the write to a key that is still as the user saw it. kv is nil if there is no such key.
+// AsConfirmed returns the target of a deletion whose confirmation shows the value. The key then has to be as that shows it, and
+// not as it was at the target's revision.
+func AsConfirmed(t actions.Target) actions.Target {
+	t.Detail = map[string]string{detailShown: "true"}
+	return t
+}
+
+// seenKeyPlanner plans the write to a key. kv is nil if there is no such key.
 type seenKeyPlanner func(t actions.Target, kv *mvccpb.KeyValue, value []byte) (batchPlan, error)
 
-// onSeenKey completes an action that requires the mod revision in its target.
+// onSeenKey completes an action that requires its key to be as it was at the mod revision in its target.
 func onSeenKey(plan seenKeyPlanner, a actions.Action) actions.Action {
 	batchFor := oneKey(func(t actions.Target, input string) *Batch {
-		return &Batch{subject: subject{name: t.Name}, plan: func(ctx context.Context, space *keySpace) (batchPlan, error) {
-			kv, err := readAsSeen(ctx, space, t)
-			if err != nil {
-				return batchPlan{}, err
-			}
-
-			return plan(t, kv, []byte(input))
-		}}
+		return &Batch{subject: subject{name: t.Name}, isForOneVersion: t.Detail[detailShown] == "", plan: plan.asSeen(t, input)}
 	})
 
 	a = batchFor.complete(a)
 
 	// After a refusal, the dialog does not ask for confirmation.
-	a.Preview = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (impact.Notes, error) {
-		notes, err := batchFor.preview(ctx, c, t, input)
+	a.Try = func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (actions.Preview, error) {
+		p, err := batchFor.preview(ctx, c, t, input)
 		if conflict, ok := errors.AsType[*actions.ConflictError](err); ok {
-			return nil, &actions.Refusal{Reason: conflict.Reason}
+			return p, &actions.Refusal{Reason: conflict.Reason}
 		}
 
-		return notes, err
+		return p, err
 	}
 
 	return a
 }
 
-// readAsSeen returns a conflict if a key has changed since the user saw it.
-func readAsSeen(ctx context.Context, space *keySpace, t actions.Target) (*mvccpb.KeyValue, error) {
-	seen, err := strconv.ParseInt(t.ResourceVersion, 10, 64)
-	if err != nil || seen < 0 {
-		return nil, fmt.Errorf("%s: invalid mod revision %q: reload the key", t, t.ResourceVersion)
-	}
+// asSeen returns a conflict if the key was created or deleted since the user saw it. One that has changed is stale.
+func (decide seenKeyPlanner) asSeen(t actions.Target, input string) planner {
+	return func(ctx context.Context, space *keySpace) (batchPlan, error) {
+		seen, err := strconv.ParseInt(t.ResourceVersion, 10, 64)
+		if err != nil || seen < 0 {
+			return batchPlan{}, fmt.Errorf("%s: invalid mod revision %q: reload the key", t, t.ResourceVersion)
+		}
 
-	found, err := space.named(ctx, []string{t.Name})
-	if err != nil {
-		return nil, err
-	}
+		found, err := space.named(ctx, []string{t.Name})
+		if err != nil {
+			return batchPlan{}, err
+		}
 
-	kv := found[t.Name]
-	if change, advice := describeConflict(t.Name, seen, kv); change != "" {
-		return nil, &actions.ConflictError{Reason: change + "; nothing was sent" + advice}
-	}
+		kv := found[t.Name]
+		change, advice := describeConflict(t.Name, seen, kv)
+		conflict := &actions.ConflictError{Reason: change + "; nothing was sent" + advice}
+		if change != "" && (kv == nil || seen == 0) {
+			return batchPlan{}, conflict
+		}
 
-	return kv, nil
+		plan, err := decide(t, kv, []byte(input))
+		isPinned := t.Detail[detailShown] == ""
+		if isPinned && change != "" && !space.isAsShown(ctx, kv, seen) {
+			plan.stale = []string{t.Name}
+			plan.whyStale = conflict
+		}
+
+		return plan, err
+	}
 }
 
 func planPut(t actions.Target, kv *mvccpb.KeyValue, value []byte) (batchPlan, error) {
@@ -231,7 +234,7 @@ func planDeletion(t actions.Target, kv *mvccpb.KeyValue, _ []byte) (batchPlan, e
 	return batchPlan{writes: []batchWrite{{key: t.Name, was: kv}}, notes: impact.Notes{
 		impact.Plan.Says(fmt.Sprintf("%s will be deleted (%s). The key was created at revision %d and written %s, last at revision %d.",
 			t, valueSize(kv.Value), kv.CreateRevision, times(kv.Version), kv.ModRevision)),
-		impact.Routine.Says("The deletion will fail if the key changes in the meantime. Its history stays readable until the next compaction."),
+		impact.Routine.Says("fathom asks again if the key changes in the meantime. Its history stays readable until the next compaction."),
 	}}, nil
 }
 

@@ -14,6 +14,7 @@ import (
 	"fathom/cluster"
 	"fathom/internal/figure"
 	"fathom/internal/kube/impact"
+	"fathom/internal/run"
 	"fathom/keymap"
 )
 
@@ -69,6 +70,28 @@ func previewRevokeLease(ctx context.Context, c *cluster.Cluster, t actions.Targe
 		impact.Plan.Says(fmt.Sprintf("Lease %x (%d s remaining, granted TTL %d s) will be revoked.", id, l.TTL, l.GrantedTTL)),
 		impact.Warning.Says("The lease holder will lose its lock, leadership or service registration."),
 	}, nil
+}
+
+// lossOfEach returns the safety check for leases, whose losses are independent of each other.
+func lossOfEach(lose func(ctx context.Context, c *cluster.Cluster, t actions.Target, input string) (actions.Loss, error)) actions.LossCheck {
+	return func(ctx context.Context, c *cluster.Cluster, query actions.LossQuery) []actions.Loss {
+		losses := make([]actions.Loss, len(query.Targets))
+
+		run.Each(context.Background(), run.MostAtOnce, query.Targets, func(i int, t actions.Target) {
+			loss, err := lose(ctx, c, t, query.Input)
+			if err == nil {
+				losses[i] = loss
+				return
+			}
+
+			// After a conflict, nothing is sent for this target.
+			if _, isConflict := errors.AsType[*actions.ConflictError](err); !isConflict {
+				losses[i].Unread = err
+			}
+		})
+
+		return losses
+	}
 }
 
 // lossOfLease names the keys that are deleted with a lease.

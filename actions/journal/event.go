@@ -24,7 +24,7 @@ const (
 // Format is the version of the records, and UndoFormat that of the files in undo/.
 const (
 	Format     = 1
-	UndoFormat = 3
+	UndoFormat = 4
 )
 
 // verbRecover is the verb of records that account for bytes which a crash left half-written.

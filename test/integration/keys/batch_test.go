@@ -2,6 +2,7 @@ package keys
 
 import (
 	"bytes"
+	stdcmp "cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -35,6 +36,7 @@ type operator struct {
 	rig *testactions.Rig
 	// beforeSending sees what fathom writes to its connections. It may be nil.
 	beforeSending func([]byte)
+	through       string // the address of a proxy, or ""
 }
 
 type tappedConn struct {
@@ -60,7 +62,7 @@ func newOperatorWith(e *etcd, variables map[string]string) *operator {
 
 	o := &operator{etcd: e}
 	options.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
-		conn, err := new(net.Dialer).DialContext(ctx, network, address)
+		conn, err := new(net.Dialer).DialContext(ctx, network, stdcmp.Or(o.through, address))
 		return tappedConn{conn, o}, err
 	}
 
@@ -205,22 +207,22 @@ func TestInterruptedMoveLosesNothingAndIsUndone(t *testing.T) {
 	}
 	before := o.contents()
 
-	// Another client deletes a key after the last check, so the second transaction fails.
+	// Another client writes a key after the last check, so the second transaction fails.
 	var interfere sync.Once
 	o.beforeSending = func(request []byte) {
 		if bytes.Contains(request, []byte("/new/100")) && bytes.Contains(request, []byte("/old/100")) {
-			interfere.Do(func() { o.remove("/old/100") })
+			interfere.Do(func() { o.put("/old/100", "theirs") })
 		}
 	}
 
 	batch := etcdactions.MoveKeys(prefix("/old/"), "/new/")
 	_, run := o.confirm(batch.Action(), batch.Target(), "")
 	outcome := run()
-	if testactions.WantContains(t, outcome.Message, "/old/100 was deleted", "64 of 200 keys moved"); len(o.contents()) != 199 {
+	if testactions.WantContains(t, outcome.Message, "/old/100 was modified", "64 of 200 keys moved"); len(o.contents()) != 200 {
 		t.Errorf("%d keys are left", len(o.contents()))
 	}
 
-	delete(before, "/old/100")
+	before["/old/100"] = "theirs"
 	o.want(o.undo(outcome), actions.Done, before)
 }
 

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/embed"
 	"go.uber.org/zap"
@@ -51,7 +52,7 @@ func connect(t *testing.T, urls ...string) *etcd {
 	return e
 }
 
-func startEtcd(t *testing.T, size int) *etcd {
+func startEtcd(t *testing.T, size int, settings ...func(*embed.Config)) *etcd {
 	configs, members := make([]*embed.Config, size), make([]*embed.Etcd, size)
 	var peers, urls []string
 
@@ -61,6 +62,10 @@ func startEtcd(t *testing.T, size int) *etcd {
 		c.UnsafeNoFsync, c.EnableGRPCGateway = true, false
 		c.ListenClientUrls, c.ListenPeerUrls = freeURL(t), freeURL(t)
 		c.AdvertiseClientUrls, c.AdvertisePeerUrls = c.ListenClientUrls, c.ListenPeerUrls
+
+		for _, set := range settings {
+			set(c)
+		}
 
 		configs[i] = c
 		peers = append(peers, c.Name+"="+c.ListenPeerUrls[0].String())
@@ -139,6 +144,14 @@ func (e *etcd) grant(seconds int64) (id clientv3.LeaseID) {
 	})
 
 	return id
+}
+
+func (e *etcd) grantWithID(id int64) {
+	e.Helper()
+	e.retry("a lease", func(ctx context.Context) error {
+		_, err := pb.NewLeaseClient(e.ActiveConnection()).LeaseGrant(ctx, &pb.LeaseGrantRequest{ID: id, TTL: 3600})
+		return err
+	})
 }
 
 func (e *etcd) get(prefix string) (all *clientv3.GetResponse) {

@@ -18,6 +18,7 @@ func TestProofLiveKeys(t *testing.T) {
 			binary := foreign.Go(t, "go.etcd.io/etcd/server/v3", version)
 			proveLiveTree(startProcesses(t, binary), 8)
 			proveUndo(startProcesses(t, binary), 15)
+			proveInterruptions(startProcesses(t, binary), 2, flavour{name: version}, flavour{name: version + " with 3 operations", mostOps: 3})
 		})
 	}
 
@@ -25,6 +26,7 @@ func TestProofLiveKeys(t *testing.T) {
 		binary := foreign.Go(t, "github.com/k3s-io/kine", "v0.17.6")
 		proveLiveTree(startKine(t, binary), 8)
 		proveUndo(startKine(t, binary), 6)
+		proveInterruptions(startKine(t, binary), 2, flavour{name: "kine"})
 	})
 }
 

@@ -15,15 +15,16 @@ import (
 	"fathom/actions"
 )
 
-// KV contains the keys and leases of a [Etcd]. It supports single keys, and transactions that compare mod
-// revisions.
+// KV contains the keys and leases of a [Etcd]. It supports ranges without a limit, earlier versions of
+// single keys, and transactions that compare for equality.
 type KV struct {
 	pb.UnimplementedLeaseServer
 
 	mu       sync.Mutex
 	revision int64
 	keys     map[string]*mvccpb.KeyValue
-	leases   map[int64]int64 // seconds
+	versions []*mvccpb.KeyValue // all that were written
+	leases   map[int64]int64    // seconds
 	Txns     []*pb.TxnRequest
 	// OnTxn is called before a transaction that writes, and after it has taken effect. If it returns an error, that is the answer.
 	OnTxn    func() error
@@ -88,6 +89,7 @@ func (f *KV) put(r *pb.PutRequest) {
 		}
 	}
 	f.keys[string(r.Key)] = kv
+	f.versions = append(f.versions, kv)
 }
 
 func (f *KV) Range(_ context.Context, r *pb.RangeRequest) (*pb.RangeResponse, error) {
@@ -111,10 +113,42 @@ func (f *KV) header() *pb.ResponseHeader {
 
 func (f *KV) read(r *pb.RangeRequest) *pb.RangeResponse {
 	out := &pb.RangeResponse{Header: f.header()}
-	if kv := f.keys[string(r.Key)]; kv != nil {
-		out.Kvs = []*mvccpb.KeyValue{kv}
+
+	for key, kv := range f.keys {
+		isInRange := key > string(r.Key) && key < string(r.RangeEnd)
+		if isInRange || key == string(r.Key) {
+			out.Kvs = append(out.Kvs, f.versionAt(kv, r.Revision)...)
+		}
 	}
+	slices.SortFunc(out.Kvs, func(a, b *mvccpb.KeyValue) int { return slices.Compare(a.Key, b.Key) })
+
+	out.Count = int64(len(out.Kvs))
 	return out
+}
+
+// versionAt returns the version that an existing key had at a revision, if any. 0 is the present.
+func (f *KV) versionAt(kv *mvccpb.KeyValue, revision int64) []*mvccpb.KeyValue {
+	for _, version := range slices.Backward(f.versions) {
+		isOldEnough := revision == 0 || version.ModRevision <= revision
+		if isOldEnough && slices.Equal(version.Key, kv.Key) {
+			return []*mvccpb.KeyValue{version}
+		}
+	}
+
+	return nil
+}
+
+func (f *KV) holds(c *pb.Compare) bool {
+	switch kv := f.keys[string(c.Key)]; {
+	case c.Result != pb.Compare_EQUAL:
+		return false
+	case c.Target == pb.Compare_VALUE:
+		return kv != nil && slices.Equal(kv.Value, c.GetValue())
+	case c.Target == pb.Compare_LEASE:
+		return kv.GetLease() == c.GetLease()
+	default:
+		return c.Target == pb.Compare_MOD && kv.GetModRevision() == c.GetModRevision()
+	}
 }
 
 func (f *KV) Txn(_ context.Context, r *pb.TxnRequest) (*pb.TxnResponse, error) {
@@ -134,11 +168,7 @@ func (f *KV) Txn(_ context.Context, r *pb.TxnRequest) (*pb.TxnResponse, error) {
 	f.Txns = append(f.Txns, r)
 	out := &pb.TxnResponse{Succeeded: true}
 	for _, c := range r.Compare {
-		rev := int64(0)
-		if kv := f.keys[string(c.Key)]; kv != nil {
-			rev = kv.ModRevision
-		}
-		out.Succeeded = out.Succeeded && c.Target == pb.Compare_MOD && c.Result == pb.Compare_EQUAL && rev == c.GetModRevision()
+		out.Succeeded = out.Succeeded && f.holds(c)
 	}
 	ops := r.Success
 	if !out.Succeeded {

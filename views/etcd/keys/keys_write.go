@@ -50,14 +50,16 @@ func writeKey(e *views.Env, a actions.Action, reader *keys.Reader, key, base, re
 	}
 	switch a.ID {
 	case etcdactions.IDPutKey:
-		return views.Send(pane.AskMsg{Label: safe.Lit("new key:"), Value: base, Answer: func(key string) tea.Cmd { return putKey(e, a, reader, key) }})
+		return views.Send(pane.AskMsg{Label: safe.Lit("new key:"), Value: base, Exact: true, Answer: func(key string) tea.Cmd { return putKey(e, a, reader, key) }})
 	case etcdactions.IDDeleteKey:
 		return e.Go(views.Job{What: "reading a key", Awaited: key}, func(ctx context.Context) tea.Msg {
 			kv, err := getKey(ctx, reader.GetCurrent, key)
 			if err != nil {
 				return views.Failed(err)
 			}
-			return askAbout(e, a, kv, nil)
+			m := askAbout(e, a, kv, nil)
+			m.Targets[0] = etcdactions.AsConfirmed(m.Targets[0])
+			return m
 		})
 	}
 	return e.Go(views.Job{What: "editing a key", Awaited: key}, func(ctx context.Context) tea.Msg { return editKey(ctx, e, a, reader, key, reveal) })
@@ -184,14 +186,13 @@ func oneLine(value []byte) bool {
 	return len(value) <= maxLine && safe.Bytes(value).String() == string(value) && !bytes.ContainsFunc(value, unicode.IsControl)
 }
 
-// keyDetail returns the diff between the current and the new value of a key, decoded and masked. It does not ask a server. If the key has
-// changed since it was read, it returns nothing, because the preview says so.
+// keyDetail returns the diff between the current and the new value of a key, decoded and masked. It does not ask a server.
 func keyDetail(ctx context.Context, e *views.Env, a actions.Action, t actions.Target, input string) [][]draw.Span {
 	keys := keys.NewReader(e.Cluster.Etcd())
 	var before, after []byte
 	if a.ID != etcdactions.IDPutKey {
 		kv, err := keys.GetCurrent(ctx, t.Name)
-		if err != nil || fmt.Sprint(kv.ModRevision) != t.ResourceVersion {
+		if err != nil {
 			return nil
 		}
 		before = kv.Value
