@@ -21,11 +21,7 @@ var markedEtcdCases = map[string]func(*testing.T, actions.Action, *rand.Rand){
 }
 
 func confirmOnEtcd(t *testing.T, etcd *testactions.Etcd, act pane.ActMsg) pane.Question {
-	rig := testactions.NewRig(t, testactions.Servers{Etcd: etcd}, nil)
-	env := envOf(t, rig.Cluster())
-	env.Runner = rig.Runner
-
-	return (&Catalog{env: env}).Confirm(act)
+	return catalogOn(t, etcd).Confirm(act)
 }
 
 func testMarkedLeases(t *testing.T, revoke actions.Action, positions *rand.Rand) {

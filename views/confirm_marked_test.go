@@ -1,6 +1,7 @@
 package views
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
@@ -186,8 +187,11 @@ func (m *markedRun) serveWrite(w http.ResponseWriter, r *http.Request, body stri
 	}
 	m.api.Mu.Unlock()
 
-	if r.Method == http.MethodPatch {
+	switch r.Method {
+	case http.MethodPatch:
 		stored, _ = jsonpatch.MergePatch(stored, []byte(body))
+	case http.MethodPut:
+		stored = []byte(cmp.Or(body, string(stored)))
 	}
 	if then != nil && !isDryRun {
 		then()
