@@ -122,6 +122,8 @@ type Cluster struct {
 	recognizer *recognizer
 	prometheus PrometheusTarget // the named one
 
+	isEtcdNamed bool
+
 	wantedForward ForwardOptions // until ForwardEtcd is called
 	forward       *EtcdForward
 	forwardNotice string

@@ -76,14 +76,16 @@ func TestDoctorUnreachable(t *testing.T) {
 	}
 }
 
-// A rejected client certificate is "login needed", like a missing one, and says nothing about etcd's health.
+// A rejected client certificate is "login needed", like a missing one, and says nothing about etcd's health. The user
+// has named this etcd, so the check that could not be made fails.
 func TestDoctorWithRejectedCertificate(t *testing.T) {
 	r := doctor.Examine(t.Context(), cluster.OpenRejectedByEtcd(t), "")
 
 	if p := r.Etcd.Endpoints[0]; !p.Denied || !strings.Contains(p.Error, "rejected the client certificate") {
 		t.Errorf("%+v", p)
 	}
-	if len(r.Failures) > 0 || len(r.Etcd.Findings) > 0 {
+	isNamed := len(r.Failures) == 1 && strings.Contains(r.Failures[0], "cannot be read: ")
+	if !isNamed || len(r.Etcd.Findings) > 0 {
 		t.Errorf("failures %q, findings %+v", r.Failures, r.Etcd.Findings)
 	}
 }

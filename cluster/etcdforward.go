@@ -68,6 +68,8 @@ func (c *Cluster) prepareForward() error {
 		}
 	}
 
+	c.isEtcdNamed = c.isEtcdNamed || wanted.Enabled
+
 	files := []string{wanted.CACert, wanted.Cert, wanted.Key}
 	switch given := slices.Max(files) != ""; {
 	case !wanted.Enabled:

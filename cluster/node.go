@@ -15,6 +15,10 @@ func (c *Cluster) OnOneNode() bool { return c.etcd != nil && !c.etcd.given && c.
 // Given reports whether a flag or a variable has named etcd. Otherwise it was found on this machine.
 func (e *Etcd) Given() bool { return e.given }
 
+// IsEtcdNamed reports whether a flag, an environment variable or the configuration asks for an etcd, by its endpoints
+// or through port-forwards. [Cluster.Etcd] may be nil all the same.
+func (c *Cluster) IsEtcdNamed() bool { return c.isEtcdNamed }
+
 // APIOfThisNode reports whether the kubeconfig is this control-plane node's own, or trusts only the node's CA, as a copy in
 // ~/.kube/config does. It reads files.
 func (c *Cluster) APIOfThisNode() bool {

@@ -128,6 +128,7 @@ func (c *Cluster) openEtcd() error {
 		c.withoutEtcd(missing.Why, missing.Fix, missing.Tried...)
 		return nil
 	}
+	c.isEtcdNamed = f.Explicit
 	given, err := metricsURLs(o.MetricsURLs)
 	if err != nil {
 		return err
@@ -228,6 +229,7 @@ func (c *Cluster) TakeEtcd(ctx context.Context, o EtcdOptions, free bool) {
 	}
 	c.etcd.close()
 	c.etcd, c.opt.Etcd = nil, without
+	c.isEtcdNamed = false
 	c.withoutEtcd("the configured endpoints point to "+r.OfEtcd(time.Now()), "start fathom with --context "+c.identity.Context+" and that cluster's --etcd-endpoints")
 	c.recognizer.learn(func(r *Recognition) { r.Etcd, r.EtcdID, r.endpoints = Sign{}, 0, "" })
 }

@@ -29,8 +29,10 @@ func newDoctor(f *flags) *cobra.Command {
 a control-plane node, its components.
 
 Exits 1 if one of them is down, an etcd member serves wrong data or a
-certificate is not valid. etcd's other warnings, missing permissions, and
-missing or rejected credentials for etcd are reported, but are no failure.`,
+certificate is not valid, or if an etcd that a flag, an environment variable or
+the configuration names cannot be read. etcd's other warnings, missing
+permissions, and missing or rejected credentials for an etcd that was only
+discovered are reported, but are no failure.`,
 		Example: `  # Find out why fathom cannot connect
   fathom doctor
 

@@ -26,6 +26,9 @@ type Report struct {
 	Problem string `json:"problem,omitempty"`
 	// Failures has a line for each thing that does not work.
 	Failures []string `json:"failures"`
+
+	isEtcdNamed     bool // see [cluster.Cluster.IsEtcdNamed]
+	isForwardBroken bool // a requested port-forward, or its client certificate, cannot be used
 }
 
 // KubeReport describes the API server.
@@ -144,6 +147,8 @@ func Examine(ctx context.Context, c *cluster.Cluster, namespace string) Report {
 	if !d.reachable() {
 		d.Problem = d.problem()
 	}
+	d.isEtcdNamed = c.IsEtcdNamed()
+	d.isForwardBroken = c.ForwardNotice() != ""
 	d.Failures = d.findFailures()
 	return d.Report
 }

@@ -2,11 +2,13 @@ package doctor
 
 import (
 	"fmt"
+	"slices"
 
 	"fathom/cluster"
 )
 
-// findFailures returns a line for each thing that does not work. A missing permission or credential for etcd is none.
+// findFailures returns a line for each thing that does not work. A missing permission is none, and neither is a missing
+// credential for an etcd that was only discovered.
 func (r Report) findFailures() []string {
 	failures := []string{}
 
@@ -20,6 +22,9 @@ func (r Report) findFailures() []string {
 			}
 		}
 	}
+	if r.isEtcdNamed {
+		failures = append(failures, r.unreadEtcd()...)
+	}
 	for _, c := range r.Certificates {
 		if c.Status == expired || c.Status == notValidYet {
 			failures = append(failures, fmt.Sprintf("%s (%s): %s", c.Use, c.Source, c.Status))
@@ -30,6 +35,52 @@ func (r Report) findFailures() []string {
 		failures = append(failures, r.Problem)
 	}
 	return failures
+}
+
+// unreadEtcd says why the etcd that the user named could not be checked.
+func (r Report) unreadEtcd() (all []string) {
+	if r.Etcd != nil {
+		return r.Etcd.unreadEndpoints()
+	}
+
+	// Without a client certificate, a port-forward is only asked for the metrics.
+	if pods := r.EtcdPods; pods != nil && pods.Forwarded && !r.isForwardBroken {
+		return pods.unreadMetrics()
+	}
+
+	for _, missing := range r.Missing {
+		if missing.What == cluster.WhatEtcd {
+			all = append(all, "etcd cannot be read: "+missing.Why)
+		}
+	}
+
+	return all
+}
+
+// unreadEndpoints leaves a silent endpoint to the verdict on its member, if there is one or may still be one.
+func (e *EtcdReport) unreadEndpoints() (all []string) {
+	isRead := slices.ContainsFunc(e.Endpoints, func(p EndpointReport) bool { return p.Reachable })
+	hasFailed := slices.ContainsFunc(e.Findings, func(f FindingReport) bool { return f.isFailure })
+	isJudged := isRead || hasFailed || e.isUndecided
+
+	for _, p := range e.Endpoints {
+		isUnread := p.Denied || !isJudged
+		if isUnread && !p.Learned {
+			all = append(all, "etcd "+p.Endpoint+" cannot be read: "+p.Error)
+		}
+	}
+
+	return all
+}
+
+func (r *EtcdPodsReport) unreadMetrics() (all []string) {
+	for _, pod := range r.Pods {
+		if !pod.Metrics {
+			all = append(all, "etcd pod "+pod.Name+" cannot be read: "+pod.Error)
+		}
+	}
+
+	return all
 }
 
 func (k *KubeReport) failures() (all []string) {
