@@ -15,6 +15,7 @@ import (
 	"fathom/cluster"
 	"fathom/internal/run"
 	"fathom/watchers/feed"
+	"fathom/watchers/snapdate"
 )
 
 // TooOld is the age from which on the newest snapshot causes a warning. It allows for one snapshot a day, plus an hour.
@@ -23,11 +24,12 @@ const TooOld = 25 * time.Hour
 // Row is a snapshot in the folder. It is immutable.
 type Row struct {
 	snapfile.File
-	Brief  *Brief  // nil if it has not been or could not be read; see Why
-	Why    string  // why Brief is missing; untrusted
-	Unseen bool    // the file is not to blame for Why: access is denied, or the worker could not be started
-	Status *Status // result of the last verification since fathom was started, or nil
-	Job    *Job    // the last verification or drill since fathom was started, or nil
+	Date   snapdate.Date // an archive has only the file's time until it is verified
+	Brief  *Brief        // nil if it has not been or could not be read; see Why
+	Why    string        // why Brief is missing; untrusted
+	Unseen bool          // the file is not to blame for Why: access is denied, or the worker could not be started
+	Status *Status       // result of the last verification since fathom was started, or nil
+	Job    *Job          // the last verification or drill since fathom was started, or nil
 }
 
 // ID implements watchers.Row.
@@ -65,7 +67,7 @@ type Snapshot struct {
 	Gen    uint64 // increases with every snapshot; 0 if the folder has not been read yet
 	Dir    string // empty if no folder was configured
 	State  feed.State
-	Rows   []*Row // newest first, including unfinished ones
+	Rows   []*Row // by their dates, newest first, including unfinished ones
 	Others int    // number of other files
 	Free   int64  // free space on the folder's disk, in bytes; 0 if unknown
 	Newest *Row   // the newest that seems to be complete, or nil
@@ -182,7 +184,8 @@ func (f *Folder) Refresh() {
 
 func (f *Folder) watch(ctx context.Context) {
 	for ctx.Err() == nil {
-		f.read(f.elsewhere(ctx))
+		elsewhere, all := f.elsewhere(ctx)
+		f.read(ctx, elsewhere, all)
 		f.lookInside(ctx)
 		run.Sleep(ctx, f.next(), f.wake)
 	}
@@ -228,7 +231,7 @@ func (f *Folder) elsewhere(ctx context.Context) (files []snapfile.File, all bool
 }
 
 // read reads the folder and publishes its state, including the files that are elsewhere.
-func (f *Folder) read(elsewhere []snapfile.File, all bool) {
+func (f *Folder) read(ctx context.Context, elsewhere []snapfile.File, all bool) {
 	var files []snapfile.File
 	var others int
 	var room int64
@@ -239,6 +242,7 @@ func (f *Folder) read(elsewhere []snapfile.File, all bool) {
 			room = free
 		}
 	}
+	rows := f.dateFiles(ctx, append(files, elsewhere...))
 	now := time.Now()
 	f.mu.Lock()
 	f.recent = f.recent && !all
@@ -254,11 +258,7 @@ func (f *Folder) read(elsewhere []snapfile.File, all bool) {
 			f.state = unnamed
 		}
 		f.others, f.room = others, room
-		f.rows = f.rows[:0:0]
-		for _, file := range append(files, elsewhere...) {
-			f.rows = append(f.rows, &Row{File: file})
-		}
-		slices.SortStableFunc(f.rows, func(a, b *Row) int { return b.Modified.Compare(a.Modified) })
+		f.rows = rows
 	}
 	f.mu.Unlock()
 	f.publish()
@@ -337,7 +337,6 @@ func (f *Folder) publish() {
 	if f.state.Phase == feed.Connecting && f.state.Why == "" {
 		s.Gen = 0
 	}
-	files := make([]snapfile.File, 0, len(f.rows))
 	for _, r := range f.rows {
 		c := *r
 		if in, ok := f.insides[c.Path]; ok && in.size == c.Size && in.at.Equal(c.Modified) {
@@ -352,13 +351,14 @@ func (f *Folder) publish() {
 		if st := f.checked[c.Path]; st != nil && st.Size == c.Size && st.Modified.Equal(c.Modified) {
 			if c.Status = st; st.Inside != nil && c.Compression != "" {
 				c.Brief, c.Damage, c.Sum = &Brief{st.Revision, st.StorageVersion}, "", st.Verified
+				c.Date = st.Date
 			}
 		}
 		s.Rows = append(s.Rows, &c)
-		files = append(files, c.File)
 	}
-	if n, ok := snapfile.Newest(files); ok {
-		s.Newest = s.Find(n.Path)
+	sortNewestFirst(s.Rows)
+	if i := slices.IndexFunc(s.Rows, (*Row).seemsComplete); i >= 0 {
+		s.Newest = s.Rows[i]
 	}
 	f.cur.Store(s)
 }

@@ -9,19 +9,24 @@ import (
 	"time"
 
 	"fathom/backup/snapfile"
+	"fathom/watchers/snapdate"
 )
 
 // Status describes a snapshot file.
 type Status struct {
 	File        string    `json:"file"`
-	Size        int64     `json:"size"`     // in bytes, including the checksum
-	Modified    time.Time `json:"modified"` // modification time of the file
+	Size        int64     `json:"size"`       // in bytes, including the checksum
+	Modified    time.Time `json:"modified"`   // modification time of the file
+	AsOf        time.Time `json:"asOf"`       // see [snapdate.Date.At]
+	AsOfSource  string    `json:"asOfSource"` // see [snapdate.Date.Source]
 	SHA256      string    `json:"sha256,omitempty"`
 	Verified    bool      `json:"verified"`              // the contents match the checksum
 	Problem     string    `json:"problem,omitempty"`     // what is wrong with it; untrusted
 	Verdict     string    `json:"verdict"`               // Whole, Unverified or Damaged
 	Compression string    `json:"compression,omitempty"` // the outermost format, such as "gzip" or "tar"; SHA256 is that of the unpacked database
 	*Inside
+
+	Date snapdate.Date `json:"-"`
 }
 
 // The verdicts of a status.
@@ -56,6 +61,11 @@ func Read(ctx context.Context, file, workDir string, inspect func(string) (Insid
 		return s, serr
 	}
 	s.Size, s.Modified, s.SHA256, s.Verified = st.Size(), st.ModTime(), hex.EncodeToString(whole.SHA256), err == nil
+
+	s.Date = snapdate.OfPath(ctx, database, s.Modified, nil)
+	s.AsOf = s.Date.At()
+	s.AsOfSource = s.Date.Source()
+
 	if err != nil {
 		s.Problem = err.Error()
 		if !errors.Is(err, snapfile.ErrNoSum) { // without a checksum, it may still be fine

@@ -57,8 +57,7 @@ func BackupStateOf(g *theme.Glyphs, r *backup.Row, now time.Time) BackupState {
 	return BackupState{g.Unknown, "pages not checked", theme.Dim} // a save verifies only the checksum
 }
 
-// NewestBackup returns the age of the newest snapshot, whether it can be relied on, and how bad that is. The age is that of the last
-// change to the file, so a copy looks new.
+// NewestBackup returns the age of the newest snapshot, whether it can be relied on, and how bad that is.
 func NewestBackup(s *backup.Snapshot, now time.Time) (theme.Style, string) {
 	switch st := s.State; {
 	case s.Dir == "":
@@ -70,15 +69,19 @@ func NewestBackup(s *backup.Snapshot, now time.Time) (theme.Style, string) {
 	case s.Newest == nil:
 		return theme.Warn, "no snapshots in the backup directory"
 	}
-	age := now.Sub(s.Newest.Modified)
+	age := now.Sub(s.Newest.Date.At())
+	latest := fmt.Sprintf("latest is %s old", figure.Age(age))
+	if !s.Newest.Date.IsFromData() {
+		latest += " by file time"
+	}
 	if age >= backup.TooOld {
-		return theme.Warn, fmt.Sprintf("latest is %s old", figure.Age(age))
+		return theme.Warn, latest
 	}
 	st := BackupStateOf(&theme.Glyphs{}, s.Newest, now)
 	if j := s.Newest.Job; st.Style == theme.Dim || st.Style == theme.Good && (j == nil || j.Report == nil) {
 		st.Style = theme.Default // a missing restore test is not a fault, but only such a test compares the snapshot with this cluster
 	}
-	return st.Style, fmt.Sprintf("latest is %s old, %s", figure.Age(age), st.Word)
+	return st.Style, latest + ", " + st.Word
 }
 
 // FindingLevel returns the style for a severity.

@@ -20,6 +20,7 @@ import (
 	"fathom/internal/finding"
 	"fathom/watchers"
 	"fathom/watchers/host"
+	"fathom/watchers/snapdate"
 	"fathom/watchers/stored"
 )
 
@@ -90,10 +91,11 @@ func (t Target) isLive() bool { return t.Saved.IsZero() }
 
 // Backup is a snapshot of etcd.
 type Backup struct {
-	Path           string
-	Saved, Drilled time.Time // the latter is zero if no drill is known
-	Failed         bool      // its last drill has
-	Problem        string    // why it is not known to be a complete snapshot
+	Path    string
+	Date    snapdate.Date
+	Drilled time.Time // zero if no drill is known
+	Failed  bool      // its last drill has
+	Problem string    // why it is not known to be a complete snapshot
 }
 
 // Options say what to check.

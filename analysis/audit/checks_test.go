@@ -80,7 +80,7 @@ var failing = map[string]trial{
 	"budgets":               {replace(`app: "web"`, "app: db"), "Deployment/shop/web"},
 	"quotas":                {replace("name: quota, namespace: shop", "name: quota, namespace: kube-system"), "Namespace/shop"},
 	"reserved-memory":       {replace("memory: 15Gi", "memory: 16284Mi"), "Node/worker-a"},
-	"backup-age":            {func(w *world) { w.backup.Saved = time.Now().AddDate(0, 0, -3) }, "ago"},
+	"backup-age":            {func(w *world) { w.backup.Date = dated(time.Now().AddDate(0, 0, -3)) }, "ago"},
 	"backup-drill":          {func(w *world) { w.backup.Failed = true }, "The drill failed."},
 	"certificates":          {func(w *world) { w.certificateEnds = -time.Hour }, "Expired on"},
 	"secret-certificates":   {func(w *world) { w.certificateEnds = -time.Hour }, "certificate/shop/tls"},

@@ -72,7 +72,7 @@ func goodWorld(t testing.TB) *world {
 		files:      map[string]string{"audit-policy-file": "rules: [{level: Metadata}]"},
 		helm:       "{apiVersion: networking.k8s.io/v1, kind: ServiceCIDR, metadata: {name: more}}",
 		encryption: "resources: [{resources: [secrets], providers: [{secretbox: {keys: [{name: key1, secret: c2VjcmV0}]}}, {identity: {}}]}]",
-		backup:     Backup{Path: "/backups/a.db", Saved: time.Now().Add(-time.Hour), Drilled: time.Now()}}
+		backup:     Backup{Path: "/backups/a.db", Date: dated(time.Now().Add(-time.Hour)), Drilled: time.Now()}}
 }
 
 // replace returns a change of the world's texts: pairs of what is there, and what takes its place.

@@ -169,31 +169,6 @@ func eventsApart(_ *judge, s *server) remark {
 	return failure(field, "A burst of Events can slow down all other writes.")
 }
 
-func newestBackup(j *judge) {
-	var skipped string // why the newest file does not count
-
-	for _, b := range j.backups {
-		if b.Saved.After(j.now.Add(time.Hour)) {
-			b.Problem = cmp.Or(b.Problem, "its modification time is in the future")
-		}
-		if b.Problem != "" {
-			skipped = cmp.Or(skipped, fmt.Sprintf(" Skipped %s: %s.", b.object().name, b.Problem))
-			continue
-		}
-
-		why := "The latest known snapshot was saved " + j.ago(b.Saved) + "." + skipped
-		j.say(b.whole(), unless(j.now.Sub(b.Saved) <= backupAge, "", why))
-		j.pass(b.Path, "%s", why)
-		return
-	}
-
-	if skipped == "" {
-		j.unknown(j.noBackup())
-	} else {
-		j.unknown("No usable snapshot found." + skipped)
-	}
-}
-
 var computeResources = []corev1.ResourceName{corev1.ResourceCPU, corev1.ResourceMemory}
 
 func (e *evidence) takeQuota(q *corev1.ResourceQuota) {

@@ -121,6 +121,7 @@ func (e *evidence) readStored(ctx context.Context) {
 			c := backupCensus{Backup: b}
 			var file *stored.Origin
 			if file, c.err = e.Source.Open(ctx, b.Path); c.err == nil {
+				e.backups[i].Date = cmp.Or(file.Date, b.Date) // an archive has been unpacked now
 				c.Census, c.err = count(file)
 				file.Close()
 			}

@@ -62,7 +62,11 @@ func (r *Report) clusterReset(db, token string) string {
 	snapshot := "a snapshot (none was found in " + r.Rancher.SnapshotDir + ")"
 	if r.Snapshot.File != "" {
 		file = strings.TrimSuffix(r.Snapshot.File, ".zip")
-		snapshot = "the newest snapshot (" + r.ago(r.Snapshot.Written) + ", unverified)"
+		age := "file modified "
+		if r.Snapshot.Date.IsFromData() {
+			age = "data from "
+		}
+		snapshot = "the newest snapshot (" + age + r.ago(r.Snapshot.Date.At()) + ", unverified)"
 	}
 
 	restore := reset + " --cluster-reset-restore-path=" + shell.QuoteArg(file)

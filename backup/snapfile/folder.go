@@ -37,8 +37,8 @@ type File struct {
 	Damage      string // an obvious problem; empty if there is none
 }
 
-// List returns the snapshots in a folder, newest first, and the number of other files. It does not search subfolders,
-// and ignores files that disappear meanwhile.
+// List returns the snapshots in a folder, the last modified first, and the number of other files. That is not the order
+// of their data: see package snapdate. It does not search subfolders, and ignores files that disappear meanwhile.
 func List(dir string) (files []File, others int, err error) {
 	d, err := os.Open(dir)
 	if err != nil {
@@ -137,16 +137,6 @@ func reason(err error) string {
 		}
 	}
 	return err.Error()
-}
-
-// Newest returns the newest file that seems to be complete.
-func Newest(files []File) (File, bool) {
-	for _, f := range files {
-		if !f.Part && f.Damage == "" {
-			return f, true
-		}
-	}
-	return File{}, false
 }
 
 // Name returns a file name for a snapshot of a cluster: "prod-20260821T143005Z.db". Names sort by time.

@@ -248,9 +248,6 @@ func TestList(t *testing.T) {
 	if s := strings.Join(got, " "); s != "cut.db new old.db text.db bare.db s.db.part" || others != 1 {
 		t.Fatalf("%s and %d others", s, others)
 	}
-	if n, ok := Newest(files); !ok || n.Name != "new" {
-		t.Errorf("the newest is %+v", n)
-	}
 	if f := files[0]; f.Damage != ErrCut.Error() {
 		t.Errorf("cut.db: %q", f.Damage)
 	}

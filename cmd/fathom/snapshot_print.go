@@ -102,7 +102,7 @@ func printStatus(s savedStatus, out string) error {
 		if s.Member != "" {
 			line("from", "%s", s.Member)
 		}
-		line("saved", "%s", s.Modified.Format(time.RFC3339))
+		line("saved", "%s", s.Date.Format(time.RFC3339))
 		line("size", "%s (%d bytes)", figure.Bytes(s.Size), s.Size)
 		if s.Compression != "" {
 			line("packed", "with %s", s.Compression)

@@ -196,7 +196,7 @@ func (h *Host) lookWithin(ctx context.Context, judge Judge, timeout time.Duratio
 	l.certificates()
 	l.disks()
 	l.Recovery = h.ReadRecovery()
-	l.Snapshot = h.newestSnapshot()
+	l.Snapshot = h.newestSnapshot(ctx)
 	asking, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var wg sync.WaitGroup

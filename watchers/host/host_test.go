@@ -171,8 +171,8 @@ func TestRKE2InAnotherDataDir(t *testing.T) {
 	l.Runtime.Down = "no socket"
 	l.readServiceLogs(t.Context())
 
-	if l.Host.Manifests != "/data/agent/pod-manifests" || !strings.HasSuffix(l.newestSnapshot().File, "cp1-2.zip") {
-		t.Errorf("%+v, %+v", l.Host.Layout, l.newestSnapshot())
+	if l.Host.Manifests != "/data/agent/pod-manifests" || !strings.HasSuffix(l.newestSnapshot(t.Context()).File, "cp1-2.zip") {
+		t.Errorf("%+v, %+v", l.Host.Layout, l.newestSnapshot(t.Context()))
 	}
 	if l.Services["kubelet"].Log.Last("boom") == nil || l.Services["containerd"].Log.Last("bang") == nil {
 		t.Errorf("%+v", l.Services)

@@ -2,10 +2,7 @@ package host
 
 import (
 	"cmp"
-	"os"
 	"path"
-	"strings"
-	"time"
 
 	"fathom/cluster/discover"
 )
@@ -51,32 +48,6 @@ func layoutOf(d discover.Distribution) Layout {
 		layout.Kubeconfigs = []string{path.Dir(d.Kubeconfigs[0]) + "/*.conf"}
 	}
 	return layout
-}
-
-// Snapshot is a file in the snapshot directory of k3s or RKE2. Its contents are not verified.
-type Snapshot struct {
-	File    string
-	Written time.Time
-}
-
-func (h *Host) newestSnapshot() (newest Snapshot) {
-	dir := h.Rancher.SnapshotDir
-	if dir == "" {
-		return newest
-	}
-
-	entries, _ := os.ReadDir(h.follow(dir))
-	for _, entry := range entries {
-		name := entry.Name()
-		info, err := entry.Info()
-		if err != nil || strings.HasPrefix(name, ".") || strings.HasSuffix(name, ".part") {
-			continue
-		}
-		if info.Mode().IsRegular() && info.Size() > 0 && info.ModTime().After(newest.Written) {
-			newest = Snapshot{File: path.Join(dir, name), Written: info.ModTime()}
-		}
-	}
-	return newest
 }
 
 // checkRancherConfig parses the configuration again, because a file may have been edited since Find.

@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -22,6 +21,7 @@ import (
 	"fathom/internal/private"
 	"fathom/watchers/encoded"
 	"fathom/watchers/etcd/keys"
+	"fathom/watchers/snapdate"
 )
 
 // FileOptions say how a file is opened.
@@ -91,7 +91,6 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 const (
 	scratchPrefix = "fathom-source-"
 	copyAttempts  = 5
-	newestRecords = 200 // by which the time of a file goes
 )
 
 // OfFile returns the objects in a snapshot, compressed or not, in a member's database, or in its data folder. Close it afterwards.
@@ -111,13 +110,16 @@ func OfFile(ctx context.Context, path string, o FileOptions) (*Origin, error) {
 
 // ofDatabase is like [OfFile], but accepts the database of any etcd.
 func ofDatabase(ctx context.Context, path string, o FileOptions) (*Origin, error) {
-	s, saved, err := openFileStore(ctx, path, o)
+	s, err := openFileStore(ctx, path, o)
 	if err != nil {
 		return nil, err
 	}
 
 	origin := newOrigin(s.name, s, o.Keys)
-	origin.Saved = saved
+	if info, err := os.Stat(DatabaseAt(path)); err == nil {
+		origin.Date = snapdate.Of(ctx, s.file, info.ModTime(), o.Keys.Decrypt)
+	}
+	origin.Saved = cmp.Or(origin.Date.Data, origin.Date.File) // the objects' ages count from their own clock
 	origin.keepHistory(o, func() (string, error) {
 		if DatabaseAt(path) == path {
 			return "", nil
@@ -128,19 +130,14 @@ func ofDatabase(ctx context.Context, path string, o FileOptions) (*Origin, error
 	return origin, nil
 }
 
-// openFileStore also returns the time of the newest object.
-func openFileStore(ctx context.Context, path string, o FileOptions) (*fileStore, time.Time, error) {
+func openFileStore(ctx context.Context, path string, o FileOptions) (*fileStore, error) {
 	s := &fileStore{name: filepath.Base(path)}
-	saved, err := s.open(ctx, DatabaseAt(path), o)
-	if err != nil {
+	if err := s.open(ctx, DatabaseAt(path), o); err != nil {
 		s.close()
 		if !strings.Contains(err.Error(), path) {
 			err = fmt.Errorf("%s: %w", path, err)
 		}
-		return nil, saved, err
-	}
-	if info, err := os.Stat(path); err == nil && saved.IsZero() {
-		saved = info.ModTime()
+		return nil, err
 	}
 
 	s.records = s.file
@@ -148,7 +145,7 @@ func openFileStore(ctx context.Context, path string, o FileOptions) (*fileStore,
 		s.noObjects = fmt.Errorf("%s: %w", s.name, ErrNoCluster)
 	}
 
-	return s, saved, nil
+	return s, nil
 }
 
 func (s *fileStore) capabilities() capabilities {
@@ -174,26 +171,26 @@ func DatabaseAt(path string) string {
 	return path
 }
 
-func (s *fileStore) open(ctx context.Context, path string, o FileOptions) (saved time.Time, err error) {
+func (s *fileStore) open(ctx context.Context, path string, o FileOptions) (err error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
-		return saved, errors.New("not an etcd data directory (no member/snap/db); specify a snapshot file")
+		return errors.New("not an etcd data directory (no member/snap/db); specify a snapshot file")
 	}
 	if s.file, err = snapfile.Open(path); err != nil {
-		return saved, err
+		return err
 	}
 	linked, _ := filepath.EvalSymlinks(path)
 	packed, running := snapfile.Compression(path) != "", !o.InPlace && snapfile.InProgress(linked)
 	if !packed && !running {
 		var g errgroup.Group
 		g.Go(func() error { return unlessNoSum(snapfile.Verify(ctx, path, o.Progress)) })
-		saved, err = s.index(ctx, s.file)
-		return saved, cmp.Or(g.Wait(), err)
+		err = s.index(ctx, s.file)
+		return cmp.Or(g.Wait(), err)
 	}
 	dir := cmp.Or(o.WorkDir, os.TempDir())
 	private.Sweep(dir, scratchPrefix)
 	scratch, err := private.NewScratch(dir, scratchPrefix)
 	if err != nil {
-		return saved, fmt.Errorf("creating a temporary directory: %w; choose another location with --work-dir", err)
+		return fmt.Errorf("creating a temporary directory: %w; choose another location with --work-dir", err)
 	}
 	original, to := s.file, filepath.Join(scratch.Dir, "db")
 	defer original.Close()
@@ -205,7 +202,7 @@ func (s *fileStore) open(ctx context.Context, path string, o FileOptions) (saved
 		s.file, err = os.Open(to)
 	}
 	if err != nil {
-		return saved, err
+		return err
 	}
 	return s.index(ctx, s.file)
 }
@@ -220,23 +217,23 @@ func unlessNoSum(_ snapfile.Whole, err error) error {
 
 // copy indexes the database of a running member, and keeps the pages as they were read. The member reuses a page two commits after it has
 // replaced it. It mostly replaces those with the newest revisions, which are read first. If it was faster, the pages do not fit together.
-func (s *fileStore) copy(ctx context.Context, original *os.File, to string) (saved time.Time, err error) {
+func (s *fileStore) copy(ctx context.Context, original *os.File, to string) (err error) {
 	h, err := snapfile.ReadHeader(original)
 	if err != nil {
-		return saved, err
+		return err
 	}
 	if room, err := snapfile.Free(filepath.Dir(to)); err == nil && room < h.Size {
-		return saved, fmt.Errorf("not enough space to copy the running member's database (%s needed, %s free). Choose a directory on another disk with --work-dir", figure.Bytes(h.Size), figure.Bytes(room))
+		return fmt.Errorf("not enough space to copy the running member's database (%s needed, %s free). Choose a directory on another disk with --work-dir", figure.Bytes(h.Size), figure.Bytes(room))
 	}
 	if s.file, err = os.OpenFile(to, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600); err != nil {
-		return saved, err
+		return err
 	}
 	for range copyAttempts {
-		if saved, err = s.index(ctx, copier{original, s.file}); !errors.Is(err, snapfile.ErrDamaged) {
-			return saved, err
+		if err = s.index(ctx, copier{original, s.file}); !errors.Is(err, snapfile.ErrDamaged) {
+			return err
 		}
 	}
-	return saved, fmt.Errorf("cannot get a consistent copy (%w). The database may be changing too fast; save a snapshot instead", err)
+	return fmt.Errorf("cannot get a consistent copy (%w). The database may be changing too fast; save a snapshot instead", err)
 }
 
 // copier writes what is read from one file to the same place in another.
@@ -250,13 +247,13 @@ func (c copier) ReadAt(p []byte, at int64) (int, error) {
 	return n, err
 }
 
-// index finds all revisions of all keys, and the time of the newest (etcd, server/storage/mvcc: the bucket "key" has a KeyValue for each
+// index finds all revisions of all keys (etcd, server/storage/mvcc: the bucket "key" has a KeyValue for each
 // revision, under 8 bytes of it, "_", 8 bytes of its place in the transaction, and "t" for a deletion).
-func (s *fileStore) index(ctx context.Context, r io.ReaderAt) (saved time.Time, err error) {
+func (s *fileStore) index(ctx context.Context, r io.ReaderAt) (err error) {
 	const revisionSize = 17
 	h, err := snapfile.ReadHeader(r)
 	if err != nil {
-		return saved, err
+		return err
 	}
 	s.keys, s.newest, s.compacted = nil, 0, 0
 	s.size = h.Size
@@ -267,14 +264,14 @@ func (s *fileStore) index(ctx context.Context, r io.ReaderAt) (saved time.Time, 
 		return nil
 	})
 	if err != nil {
-		return saved, err
+		return err
 	}
-	places, n := map[string]int{}, 0
+	places := map[string]int{}
 	err = snapfile.Bucket(ctx, r, h, "key", func(x snapfile.Record) error {
 		if len(x.Key) < revisionSize || x.Key[8] != '_' {
 			return fmt.Errorf("%w: key %x is not a valid revision", snapfile.ErrDamaged, x.Key[:min(len(x.Key), revisionSize)])
 		}
-		key, value := encoded.BytesField(x.Value, keyField), encoded.BytesField(x.Value, valueField)
+		key := encoded.BytesField(x.Value, keyField)
 		rec := record{
 			revision: int64(binary.BigEndian.Uint64(x.Key)),
 			deleted:  len(x.Key) > revisionSize,
@@ -282,9 +279,7 @@ func (s *fileStore) index(ctx context.Context, r io.ReaderAt) (saved time.Time, 
 			size:     uint32(len(x.Value)),
 			sum:      crc32.Checksum(x.Value, castagnoli),
 		}
-		if s.newest, n = max(s.newest, rec.revision), n+1; n <= newestRecords && !rec.deleted {
-			saved = later(saved, timeOf(value))
-		}
+		s.newest = max(s.newest, rec.revision)
 		if len(key) == 0 { // etcdutl writes such a record to bump the revision
 			return nil
 		}
@@ -298,7 +293,7 @@ func (s *fileStore) index(ctx context.Context, r io.ReaderAt) (saved time.Time, 
 	})
 	slices.SortFunc(s.keys, func(a, b history) int { return strings.Compare(a.key, b.key) })
 	s.newest = max(s.newest, s.compacted)
-	return saved, err
+	return err
 }
 
 // findPrefix sets the root to a prefix with a kube-system namespace: the given one, or else the shortest. Without any,

@@ -89,6 +89,15 @@ func (k *Keys) open(r *resource, kv keyValue) ([]byte, error) {
 	return nil, &EncryptedError{r.FullName(), fmt.Sprintf("the --encryption-config file has no %s key %q", provider, name)}
 }
 
+// Decrypt is a [snapdate.Decrypt].
+func (k *Keys) Decrypt(key, value []byte) []byte {
+	if k == nil || !bytes.HasPrefix(value, []byte(encryptedPrefix)) {
+		return value
+	}
+
+	return k.decrypt(keyValue{key: string(key), value: value})
+}
+
 // decrypt returns nil if none of the keys opens a value.
 func (k *Keys) decrypt(kv keyValue) []byte {
 	for _, t := range k.all { // several may have one name, for different resources

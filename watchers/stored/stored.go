@@ -22,6 +22,7 @@ import (
 	"fathom/watchers"
 	"fathom/watchers/etcd/codec"
 	"fathom/watchers/kinds"
+	"fathom/watchers/snapdate"
 )
 
 // store has keys at revisions.
@@ -60,10 +61,11 @@ type read struct{ revision, remaining int64 }
 
 // Origin is a [watchers.Origin] of stored objects.
 type Origin struct {
-	Name     string    // "etcd", or that of the file; untrusted text
-	Revision int64     // 0 for the newest
-	Saved    time.Time // that of the newest object; zero for the present of a running etcd
-	Estimate *Estimate // nil unless time travel has led to it
+	Name     string        // "etcd", or that of the file; untrusted text
+	Revision int64         // 0 for the newest
+	Saved    time.Time     // that of the newest object; zero for the present of a running etcd
+	Date     snapdate.Date // of a snapshot or a member's database; zero for other origins
+	Estimate *Estimate     // nil unless time travel has led to it
 
 	store       store
 	can         capabilities

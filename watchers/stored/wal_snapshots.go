@@ -16,6 +16,7 @@ import (
 	"fathom/internal/private"
 	"fathom/watchers/encoded"
 	"fathom/watchers/etcd/wal"
+	"fathom/watchers/snapdate"
 )
 
 // maxSnapshotTries limits how many snapshots are opened in vain, since each may have gigabytes.
@@ -27,7 +28,7 @@ func (x *walIndex) replaySnapshots(ctx context.Context, a *archive, end wal.Chec
 		return
 	}
 
-	within, before, err := x.listSnapshots(ctx, a.options.BackupDir)
+	within, before, err := x.listSnapshots(ctx, a.options.BackupDir, a.options.Keys)
 	if err != nil {
 		x.note("No snapshot was used: %v.", err)
 	}
@@ -63,12 +64,19 @@ func (s *fileStore) precedes(later wal.Checkpoint) bool {
 }
 
 // listSnapshots returns those within the WAL's reach oldest first, and the others newest first.
-func (x *walIndex) listSnapshots(ctx context.Context, dir string) (within, before []snapfile.File, err error) {
+func (x *walIndex) listSnapshots(ctx context.Context, dir string, keys *Keys) (within, before []snapfile.File, err error) {
 	if dir, err = private.Path(dir); err != nil {
 		return nil, nil, err
 	}
 
 	files, _, err := snapfile.List(dir)
+
+	dates := map[string]snapdate.Date{}
+	for _, file := range files {
+		dates[file.Path] = snapdate.OfPath(ctx, file.Path, file.Modified, keys.Decrypt)
+	}
+	slices.SortStableFunc(files, func(a, b snapfile.File) int { return dates[b.Path].Compare(dates[a.Path]) })
+
 	for _, file := range files {
 		switch {
 		case file.Part:
@@ -108,7 +116,7 @@ func (x *walIndex) trySnapshots(ctx context.Context, a *archive, files []snapfil
 		a.options.report("reading " + file.Name)
 
 		kept := false
-		snapshot, _, err := openFileStore(ctx, file.Path, FileOptions{Prefix: a.options.Prefix, WorkDir: a.options.WorkDir})
+		snapshot, err := openFileStore(ctx, file.Path, FileOptions{Prefix: a.options.Prefix, WorkDir: a.options.WorkDir})
 		if err == nil {
 			if err = checkSameSystem(ctx, snapshot, a.database.store); err == nil {
 				kept, err = keep(file, snapshot)

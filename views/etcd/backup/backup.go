@@ -96,7 +96,7 @@ func (p *backupReport) lines() [][]draw.Span {
 		line()
 	}
 	field("File", "%s", r.Path)
-	field("Saved", "%s", r.Modified.Local().Format(time.RFC1123))
+	field("Saved", "%s", r.Date.Format(time.RFC1123))
 	field("Size", "%s (%d bytes), mode %s", figure.Bytes(r.Size), r.Size, r.Mode.Perm())
 	if open := r.Mode.Perm() & 0o077; open != 0 {
 		line(detail.Span(theme.Warn, "%11s%c other local users can read this file and every Secret in it", "", g.Warn))

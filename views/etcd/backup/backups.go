@@ -81,7 +81,7 @@ func newBackups(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	p := &backups{seen: &backup.Snapshot{}, files: feed.NewStaticSource(env.Group)}
 	var err error
 	p.Pane, err = list.New(env, r, list.Spec{
-		One: "snapshot", Columns: backupColumns(env), Sort: "modified", Rows: p.files.Open, Empty: p.none,
+		One: "snapshot", Columns: backupColumns(env), Sort: "age", Rows: p.files.Open, Empty: p.none,
 		Enter: func(feed.Row) tea.Cmd { return p.job(nil) },
 	})
 	return p, err
@@ -253,7 +253,8 @@ func backupColumns(env *views.Env) []list.Column {
 	return []list.Column{
 		list.Styled("NAME", "name", func(r R) (string, theme.Style) { return r.Name, theme.Strong }).WithPriority(0).Flex().WithMin(25).WithMax(70),
 		list.Data("path", func(r R) any { return r.Path }),
-		list.When("AGE", "modified", func(r R) time.Time { return r.Modified }).WithPriority(0),
+		ageColumn(),
+		dataOnly(list.When("", "modified", func(r R) time.Time { return r.Modified })),
 		list.Amount("SIZE", "size", func(r R) int64 { return r.Size }, figure.AppendBytes).WithPriority(0),
 		list.Decimal("REVISION", "revision", func(r R) int64 {
 			if r.Brief == nil {
@@ -277,14 +278,47 @@ func backupColumns(env *views.Env) []list.Column {
 			}
 			return ""
 		}),
-		list.Styled("SAVED", "saved", func(r R) (string, theme.Style) { return r.Modified.Local().Format("2006-01-02 15:04"), theme.Default }).
-			WithWidth(16).WithPriority(3).Twice(),
+		list.Styled("SAVED", "saved", savedCell).WithWidth(16).WithPriority(3).Twice(),
 		list.Data("checksum", func(r R) any { return r.Sum }),
 		list.Styled("STATUS", "state", func(r R) (string, theme.Style) {
 			st := state(r)
 			return fmt.Sprintf("%c %s", st.Glyph, st.Word), st.Style
 		}).WithWidth(16).WithMax(40).WithPriority(0).JSON(func(r feed.Row) any { return state(r.(R)).Word }),
+		dataOnly(list.When("", "asOf", func(r R) time.Time { return r.Date.At() })),
+		dataOnly(list.Styled("", "asOfSource", func(r R) (string, theme.Style) { return r.Date.Source(), theme.Default })),
 	}
+}
+
+// dataOnly is like [list.Data], but the rows can still be sorted by the field.
+func dataOnly(column list.Column) list.Column {
+	column.Data = true
+	column.Unsearched = true
+	return column
+}
+
+// ageColumn marks an age that is only the file's, because the data may be older.
+func ageColumn() list.Column {
+	column := list.When("AGE", "age", func(r *backup.Row) time.Time { return r.Date.At() })
+	plainAge := column.Cell
+
+	column.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
+		age, style := plainAge(r, now)
+		if !r.(*backup.Row).Date.IsFromData() {
+			age = ">" + age
+		}
+		return age, style
+	}
+
+	return column.WithWidth(6).WithPriority(0).Twice()
+}
+
+func savedCell(r *backup.Row) (string, theme.Style) {
+	at := r.Date.At().Local().Format("2006-01-02 15:04")
+	if !r.Date.IsFromData() {
+		return at, theme.Dim
+	}
+
+	return at, theme.Default
 }
 
 // Draw implements Pane.
@@ -332,7 +366,7 @@ func (p *backups) summary() []draw.Span {
 		line.Say(theme.Dim, "%s", figure.Plural(p.seen.Others, "other file"))
 	}
 	if p.Env.Cluster.ReadOnly() {
-		line.Say(theme.Dim, "read-only: files not opened")
+		line.Say(theme.Dim, "read-only: files not checked")
 	}
 	return line.Spans
 }

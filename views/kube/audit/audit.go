@@ -113,7 +113,7 @@ func backups(ctx context.Context, f *backup.Folder) (all []audit.Backup, err err
 		if row.Part {
 			continue
 		}
-		b := audit.Backup{Path: row.Path, Saved: row.Modified, Problem: row.Damage}
+		b := audit.Backup{Path: row.Path, Date: row.Date, Problem: row.Damage}
 		if !row.Unseen {
 			b.Problem = cmp.Or(b.Problem, row.Why)
 		}
@@ -129,6 +129,8 @@ func backups(ctx context.Context, f *backup.Folder) (all []audit.Backup, err err
 
 	if s := f.Snapshot(); s.Dir != "" && s.State.Why != "" {
 		err = errors.New(s.State.Why)
+	} else if s.Dir != "" && s.Gen == 0 {
+		err = errors.New("timed out reading " + s.Dir)
 	}
 
 	return all, err

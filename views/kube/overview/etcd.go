@@ -30,7 +30,7 @@ func (d *data) etcdLines(now time.Time) []line {
 	default:
 		l := line{id: "backups", name: "backups", ref: &pane.Ref{View: "backups"}}
 		if l.level, l.status = views.NewestBackup(b, now); b.Newest != nil {
-			l.at, l.detail = b.Newest.Modified, b.Newest.Name
+			l.at, l.detail = b.Newest.Date.At(), b.Newest.Name
 		}
 		out = append(out, l)
 	}
