@@ -234,6 +234,16 @@ func (s *survey) commitLagsDatabase() bool {
 	return commit < s.ownSource().db.appliedIndex
 }
 
+func (s *survey) backupMayBeNewer() bool {
+	backup := s.newestBackup()
+	if backup == nil {
+		return false
+	}
+
+	own := s.ownSource()
+	return backup.db.revision > own.db.revision || backup.postdates(own)
+}
+
 // keepSurvivor plans for a lost quorum on a member whose data is intact.
 func (p *Plan) keepSurvivor(s *survey) error {
 	why := s.lostQuorum()
@@ -247,7 +257,12 @@ func (p *Plan) keepSurvivor(s *survey) error {
 	}
 
 	// The member may have bootstrapped from an empty directory, or have been partitioned for longer than a snapshot is old.
-	if backup := s.newestBackup(); backup != nil && backup.db.revision > s.ownSource().db.revision {
+	if best := s.newestBackup(); best != nil && best == s.sources[0] && s.namedSource() == nil {
+		if rival := s.findRival(best); rival != nil {
+			return SnapshotNeeded(why+" ") + describeRivals(best, rival)
+		}
+	}
+	if s.backupMayBeNewer() {
 		if chosen, err := s.chooseSource(); err == nil && chosen.kind != ownDatabase {
 			return p.restore(s, why, chosen)
 		}

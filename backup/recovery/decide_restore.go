@@ -15,6 +15,8 @@ import (
 // objection says why a source is not restored unless the operator names it. It is nil for a good one.
 func (s *survey) objection(c *source) error {
 	switch {
+	case c.pending:
+		return errors.New("not verified")
 	case !c.usable():
 		return cmp.Or(c.rejected, c.unread)
 	case c.named:
@@ -48,8 +50,10 @@ func (s *survey) chooseSource() (*source, error) {
 	for _, c := range s.sources {
 		if err := s.objection(c); err != nil {
 			reasons = append(reasons, c.path+": "+c.withoutPath(err))
-		} else if named == nil || c.named || c.kind == ownDatabase {
+		} else if c.named || c.kind == ownDatabase {
 			return c, nil
+		} else if named == nil {
+			return s.chooseBackup(c)
 		}
 	}
 	if s.backupDirErr != nil {
@@ -63,6 +67,21 @@ func (s *survey) chooseSource() (*source, error) {
 
 	return nil, SnapshotNeeded(fmt.Sprintf("fathom found nothing to restore (%s). %s. "+
 		"Otherwise specify a snapshot", strings.Join(reasons, "; "), others))
+}
+
+// chooseBackup returns the best backup, unless the files do not show which one that is.
+func (s *survey) chooseBackup(best *source) (*source, error) {
+	if rival := s.findRival(best); rival != nil {
+		return nil, describeRivals(best, rival)
+	}
+
+	return best, nil
+}
+
+func describeRivals(best, rival *source) SnapshotNeeded {
+	return SnapshotNeeded(fmt.Sprintf("fathom cannot tell which backup is the newest. %s (revision %d) was modified last, "+
+		"but its data gives no reliable time. %s has revision %d, and is newer unless etcd was restored between the two. "+
+		"Specify a snapshot", best.path, best.db.revision, rival.path, rival.db.revision))
 }
 
 // SnapshotNeeded is a problem that the user can solve by naming a snapshot. Its text ends by asking for one.
@@ -107,7 +126,7 @@ func (p *Plan) restore(s *survey, why string, chosen *source) error {
 		p.caution(chosen.path + " has a CORRUPT alarm, so its data may be corrupt.")
 	}
 	for _, other := range s.sources {
-		if other.db.revision > chosen.db.revision && other.ownership != otherCluster && !other.lastWrite.IsZero() {
+		if other.db.revision > chosen.db.revision && other.ownership != otherCluster && !other.date.At().IsZero() {
 			p.caution(fmt.Sprintf("%s has a higher revision (%d), but will not be used; see Sources.", other.path, other.db.revision))
 			break
 		}

@@ -16,6 +16,7 @@ import (
 	"fathom/backup/snapfile"
 	"fathom/internal/finding"
 	"fathom/watchers/host"
+	"fathom/watchers/snapdate"
 )
 
 // decisionCase is an entry of testdata/decisions.yaml, which explains the notation.
@@ -157,14 +158,14 @@ func (c sourceCase) source() *source {
 	is := func(word string) bool { return slices.Contains(strings.Fields(c.Is), word) }
 
 	s := &source{
-		kind:      cmp.Or(map[string]sourceKind{"own": ownDatabase, "upgrade": upgradeCopy}[c.Path], snapshotFile),
-		path:      c.Path,
-		named:     is("named"),
-		empty:     is("empty"),
-		db:        database{members: parseMembers(c.Members), revision: c.Revision},
-		nodes:     parseMembers(c.Nodes),
-		lastWrite: time.Unix(-c.Age, 0),
-		rejected:  checkStorageVersion("etcd:3.6.4-0", c.Storage),
+		kind:     cmp.Or(map[string]sourceKind{"own": ownDatabase, "upgrade": upgradeCopy}[c.Path], snapshotFile),
+		path:     c.Path,
+		named:    is("named"),
+		empty:    is("empty"),
+		db:       database{members: parseMembers(c.Members), revision: c.Revision},
+		nodes:    parseMembers(c.Nodes),
+		date:     snapdate.Date{Data: time.Unix(-c.Age, 0), File: time.Unix(-c.Age, 0)},
+		rejected: checkStorageVersion("etcd:3.6.4-0", c.Storage),
 	}
 
 	switch {
@@ -180,6 +181,10 @@ func (c sourceCase) source() *source {
 		s.db.appliedIndex = 1
 	case is("foreign"):
 		s.ownership = otherCluster
+	case is("unproved"):
+		s.ownership = unknownCluster
+	case is("undated"):
+		s.date.Data = time.Time{}
 	case is("corrupt"):
 		s.db.alarms = []pb.AlarmType{pb.AlarmType_CORRUPT}
 	}

@@ -109,6 +109,7 @@ func (s *survey) describePeer(other *peer) string {
 
 func (p *Plan) rankSources(s *survey) {
 	var ranked, excluded []string
+	var pending []*source
 
 	if p.Way == Replace {
 		ranked = append(ranked, "[chosen] the running cluster on "+labels(p.Stay)+": has every committed write")
@@ -122,6 +123,8 @@ func (p *Plan) rankSources(s *survey) {
 		switch err := s.objection(c); {
 		case p.Way == NewCluster && c.kind == ownDatabase:
 			ranked = append(ranked, fmt.Sprintf("[chosen] this member's database and WAL: revision %d", c.db.revision))
+		case c.pending:
+			pending = append(pending, c)
 		case c.unread != nil:
 			excluded = append(excluded, "-  [unknown] "+name+": "+c.withoutPath(err))
 		case err != nil:
@@ -135,6 +138,7 @@ func (p *Plan) rankSources(s *survey) {
 		}
 	}
 
+	excluded = append(excluded, describePassedOver(pending)...)
 	if s.backupDirErr != nil {
 		excluded = append(excluded, "-  [unknown] "+s.backupDirErr.Error())
 	}
@@ -157,6 +161,9 @@ func (p *Plan) describeState(c *source) string {
 	if c.ownership == otherCluster {
 		state = "from another cluster, " + state
 	}
+	if c.stranger {
+		state = "no member in common with this cluster, " + state
+	}
 	if c == p.source {
 		state = "chosen, " + state
 	}
@@ -165,8 +172,13 @@ func (p *Plan) describeState(c *source) string {
 }
 
 func (s *survey) describeLoss(c *source) string {
-	loss := fmt.Sprintf("writes after about %s (%s ago)",
-		c.lastWrite.Local().Format(timeLayout), figure.Age(max(0, s.At.Sub(c.lastWrite))))
+	at := c.date.At().Local().Format(timeLayout)
+	age := figure.Age(max(0, s.At.Sub(c.date.At())))
+
+	loss := fmt.Sprintf("writes after about %s (%s ago)", at, age)
+	if !c.date.IsFromData() {
+		loss = fmt.Sprintf("at least the writes after %s (the file's time, %s ago; its data may be older)", at, age)
+	}
 
 	if c.kind == ownDatabase && s.log.lastIndex > c.db.appliedIndex && c.db.appliedIndex > 0 {
 		loss += fmt.Sprintf(", including at least %d unapplied WAL entries", s.log.lastIndex-c.db.appliedIndex)

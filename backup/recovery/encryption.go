@@ -57,6 +57,17 @@ func (n Node) readEncryption(e *host.Evidence) (stored.Encryption, string, error
 	return config, path, err
 }
 
+// readKeys returns the static keys of this node's API server, or nil. They date a file whose objects are all encrypted.
+func (n Node) readKeys(e *host.Evidence) *stored.Keys {
+	apiServer := e.Manifest(host.APIServer)
+	if apiServer == nil || apiServer.Paths[encryptionFlag] == "" {
+		return nil
+	}
+
+	keys, _ := stored.ReadKeys(n.Path(apiServer.Paths[encryptionFlag])) // describeMissingKeys reports the error
+	return keys
+}
+
 func (p *Plan) cautionIfKeysAreMissing(c *source) {
 	if c.missingKeys != "" {
 		p.caution(c.path + " " + c.missingKeys + ". An API server that cannot decrypt its data does not become ready: " +

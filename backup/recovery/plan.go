@@ -162,6 +162,9 @@ func (n Node) decideAndDrill(ctx context.Context, s *survey) (*Plan, error) {
 		if p.source.usable() {
 			return p, context.Cause(ctx)
 		}
+
+		n.verifyBest(ctx, s.Evidence, s.sources, s.request)
+		s.revision = n.findHighestRevision(ctx, s)
 	}
 }
 

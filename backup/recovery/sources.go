@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,13 +8,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"fathom/backup"
 	"fathom/backup/snapfile"
 	"fathom/watchers/host"
+	"fathom/watchers/snapdate"
 	"fathom/watchers/stored"
 )
 
@@ -30,15 +29,17 @@ const (
 // source is a file from which the cluster could be restored.
 type source struct {
 	kind  sourceKind
-	path  string // for this process
-	named bool   // by the operator
+	path  string      // for this process
+	named bool        // by the operator
+	info  fs.FileInfo // nil if the file cannot be found
 
 	db          database
 	archive     snapfile.Archive
 	hasChecksum bool
-	lastWrite   time.Time
+	date        snapdate.Date
 	empty       bool // see isEmptyCluster
 	ownership   ownership
+	stranger    bool          // see markStrangers
 	foreign     string        // explains ownership
 	nodes       []host.Member // of its control-plane Nodes
 	nodesErr    error
@@ -47,68 +48,66 @@ type source struct {
 	rejected error // why it cannot be restored
 	unread   error // why that is unknown
 	drilled  bool
+
+	pending     bool    // only its date and db have been read, and of an archive nothing
+	outrankedBy *source // why it is still pending; nil if the operator has named another file
 }
 
-func (s *source) usable() bool { return s.rejected == nil && s.unread == nil }
-
-// Each file is read whole, so only the newest of a directory are examined.
-const (
-	maxGoodPerDirectory     = 3
-	maxExaminedPerDirectory = 20
-)
+func (s *source) usable() bool { return !s.pending && s.rejected == nil && s.unread == nil }
 
 // findSources returns the files that could be restored, the one that loses least first.
 func (n Node) findSources(ctx context.Context, e *host.Evidence, request Request) ([]*source, error) {
-	var sources []*source
+	own := n.examineSource(ctx, e, ownDatabase, n.Path(e.DataDir()+"/member/snap/db"))
+	sources := []*source{own}
 
+	keys := n.readKeys(e)
 	add := func(kind sourceKind, path string) *source {
+		added := newSource(kind, path)
 		for _, known := range sources {
-			if sameFile(known.path, path) {
+			if os.SameFile(known.info, added.info) {
 				return known
 			}
 		}
 
-		sources = append(sources, n.examineSource(ctx, e, kind, path))
-		return sources[len(sources)-1]
+		added.glance(ctx, keys)
+		sources = append(sources, added)
+		return added
 	}
 
-	addNewest := func(kind sourceKind, paths []string) (unexamined int) {
-		good := 0
-		for _, path := range paths[:min(len(paths), maxExaminedPerDirectory)] {
-			if s := add(kind, path); s.usable() && !s.empty && s.ownership != otherCluster {
-				good++
-			}
-			if good == maxGoodPerDirectory {
-				return 0
-			}
-		}
-
-		return max(0, len(paths)-maxExaminedPerDirectory)
+	for _, path := range n.listUpgradeCopies() {
+		add(upgradeCopy, path)
 	}
-
-	add(ownDatabase, n.Path(e.DataDir()+"/member/snap/db"))
-	addNewest(upgradeCopy, n.listUpgradeCopies())
 	if request.Snapshot != "" {
-		add(snapshotFile, stored.DatabaseAt(request.Snapshot)).named = true
+		named := add(snapshotFile, stored.DatabaseAt(request.Snapshot))
+		named.named = true
+		if named.pending {
+			n.verifySource(ctx, e, named)
+		}
 	}
 
 	snapshots, err := listSnapshots(request.BackupDir)
-	if unexamined := addNewest(snapshotFile, snapshots); unexamined > 0 {
-		err = fmt.Errorf("%s: only the newest %d snapshots were examined (%d skipped). To use an older one, pass its path",
-			request.BackupDir, maxExaminedPerDirectory, unexamined)
+	for _, file := range snapshots {
+		if s := add(snapshotFile, file.Path); file.Part && s.pending {
+			s.pending = false
+			s.rejected = errUnfinished
+		}
 	}
 
-	sortByLoss(sources)
+	n.verifyBest(ctx, e, sources, request)
 	return sources, err
 }
 
-func sameFile(a, b string) bool {
-	infoA, errA := os.Stat(a)
-	infoB, errB := os.Stat(b)
-	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
+// verifyBest reads as many pending sources as it takes to find the best backup, and sorts them all.
+func (n Node) verifyBest(ctx context.Context, e *host.Evidence, sources []*source, request Request) {
+	verifyFromBest(sources, func(s *source) {
+		if request.Progress != nil {
+			request.Progress("verifying "+filepath.Base(s.path), 0, 0)
+		}
+		n.verifySource(ctx, e, s)
+	})
 }
 
-// listUpgradeCopies returns the databases that kubeadm copied before it replaced etcd, the newest first
+// listUpgradeCopies returns the databases that kubeadm copied before it replaced etcd
 // (kubernetes cmd/kubeadm/app/phases/upgrade/staticpods.go).
 func (n Node) listUpgradeCopies() []string {
 	dir := n.Path("/etc/kubernetes/tmp")
@@ -121,65 +120,20 @@ func (n Node) listUpgradeCopies() []string {
 		}
 	}
 
-	slices.Sort(paths)
-	slices.Reverse(paths)
 	return paths
 }
 
-func listSnapshots(dir string) ([]string, error) {
+func listSnapshots(dir string) ([]snapfile.File, error) {
 	if dir == "" {
 		return nil, nil
 	}
 
 	files, _, err := snapfile.List(dir)
-
-	var paths []string
-	for _, file := range files {
-		if !file.Part {
-			paths = append(paths, file.Path)
-		}
-	}
-
-	return paths, err
+	return files, err
 }
 
-// sortByLoss does not let a wrong clock put a backup before this member's own database.
-func sortByLoss(sources []*source) {
-	slices.SortStableFunc(sources, compareLoss)
-
-	for i, s := range sources {
-		if s.kind == ownDatabase && s.usable() && !s.empty && s.db.revision >= sources[0].db.revision {
-			copy(sources[1:], sources[:i])
-			sources[0] = s
-			return
-		}
-	}
-}
-
-// compareLoss goes by time before revision, because a restore without a bump takes the revision back.
-func compareLoss(a, b *source) int {
-	return cmp.Or(
-		falseFirst(!a.usable(), !b.usable()),
-		falseFirst(a.ownership == otherCluster, b.ownership == otherCluster),
-		falseFirst(a.empty, b.empty),
-		b.lastWrite.Compare(a.lastWrite),
-		cmp.Compare(b.db.revision, a.db.revision),
-	)
-}
-
-func falseFirst(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case b:
-		return -1
-	default:
-		return 1
-	}
-}
-
-func (n Node) examineSource(ctx context.Context, e *host.Evidence, kind sourceKind, path string) *source {
-	s := &source{kind: kind, path: path}
+func newSource(kind sourceKind, path string) *source {
+	s := &source{kind: kind, path: path, pending: true}
 	if absolute, err := filepath.Abs(path); err == nil {
 		s.path = absolute
 	}
@@ -187,8 +141,30 @@ func (n Node) examineSource(ctx context.Context, e *host.Evidence, kind sourceKi
 		s.ownership = unknownCluster
 	}
 
+	s.info, _ = os.Stat(s.path) // readSource reports the error
+	return s
+}
+
+// glance reads the few pages by which a source is ranked.
+func (s *source) glance(ctx context.Context, keys *stored.Keys) {
+	if s.info != nil {
+		s.db = readDatabaseFile(ctx, s.path)
+		s.date = snapdate.OfPath(ctx, s.path, s.info.ModTime(), keys.Decrypt)
+	}
+}
+
+func (n Node) examineSource(ctx context.Context, e *host.Evidence, kind sourceKind, path string) *source {
+	s := newSource(kind, path)
+	n.verifySource(ctx, e, s)
+	return s
+}
+
+// verifySource reads the whole file.
+func (n Node) verifySource(ctx context.Context, e *host.Evidence, s *source) {
+	s.pending = false
+
 	switch err := n.readSource(ctx, e, s); {
-	case err != nil && kind == ownDatabase && readDatabaseFile(ctx, s.path).txid != s.db.txid:
+	case err != nil && s.kind == ownDatabase && readDatabaseFile(ctx, s.path).txid != s.db.txid:
 		s.unread = errors.New("etcd modified the file while it was being read; try again")
 	case provesUnusable(err):
 		s.rejected = err
@@ -197,8 +173,6 @@ func (n Node) examineSource(ctx context.Context, e *host.Evidence, kind sourceKi
 	default:
 		s.rejected = checkStorageVersion(e.Manifest(host.Etcd).Image, s.db.storageVersion)
 	}
-
-	return s
 }
 
 // provesUnusable tells a bad file from a failure to read a file that may be good.
@@ -214,6 +188,7 @@ func isCorrupt(err error) bool {
 
 var (
 	errSourceMissing = errors.New("the file does not exist")
+	errUnfinished    = errors.New("the save has not finished")
 	errDrillFailed   = errors.New("restore drill failed")
 )
 
@@ -233,11 +208,7 @@ func (n Node) readSource(ctx context.Context, e *host.Evidence, s *source) error
 	}
 	defer origin.Close()
 
-	// Objects carry the clocks of all nodes, and none was written after the file.
-	s.lastWrite = origin.Saved
-	if info.ModTime().Before(s.lastWrite) {
-		s.lastWrite = info.ModTime()
-	}
+	s.date = snapdate.Of(ctx, origin.Database(), info.ModTime(), n.readKeys(e).Decrypt)
 
 	if s.archive, err = snapfile.DescribeArchive(ctx, s.path); err != nil {
 		return err

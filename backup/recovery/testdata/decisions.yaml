@@ -5,6 +5,7 @@
 # A member that neither serves nor has a cause is unknown.
 # A member that answers is at revision 100.
 # listed is what a running member says. The source "own" is this member's database; unless given, it is damaged.
+# A source's age is in seconds. undated: only its file has that age    unproved: its CA cannot be read
 
 healthy:
   listed: [a serves, b serves]
@@ -320,6 +321,47 @@ the newest good file wins:
   - {path: upgrade, age: 60}
   - {path: old.db, age: 900}
   want: {way: restore, source: upgrade, rejoin: b, bump: 1000000000}
+a higher revision from before a restore:
+  cause: data-damaged
+  wal: [a]
+  sources: [{path: before.db, age: 900, revision: 5000}, {path: after.db, age: 60, revision: 50}]
+  want: {way: restore, source: after.db, bump: 1000000000}
+this member's database is from before a restore:
+  cause: data-damaged
+  sources: [{path: own, members: [a], age: 90000, revision: 5000}, {path: after.db, age: 60, revision: 50}]
+  want: {way: restore, source: after.db, bump: 1000000000}
+the survivor is from before a restore:
+  cause: no-quorum
+  wal: [a, b]
+  sources: [{path: own, age: 90000, revision: 5000}, {path: after.db, age: 60, revision: 50}]
+  want: {way: restore, source: after.db, rejoin: b, bump: 1000000000}
+a newer file of unknown ownership has other members:
+  cause: data-damaged
+  wal: [a]
+  sources: [{path: x.db, is: unproved, members: [x], age: 1, revision: 5000}, {path: s.db, members: [a], age: 60, revision: 50}]
+  want: {way: restore, source: s.db, bump: 1000000000}
+a newer file of unknown ownership has the same members:
+  cause: data-damaged
+  wal: [a]
+  sources: [{path: x.db, is: unproved, members: [a], age: 1, revision: 60}, {path: s.db, members: [a], age: 60, revision: 50}]
+  want: {way: restore, source: x.db, bump: 1000000000}
+undated files whose times and revisions agree:
+  cause: data-damaged
+  wal: [a]
+  sources: [{path: new.db, is: undated, age: 1, revision: 60}, {path: old.db, is: undated, age: 60, revision: 50}]
+  want: {way: restore, source: new.db, bump: 1000000000}
+undated files whose times and revisions disagree:
+  cause: data-damaged
+  sources: [{path: thu.db, is: undated, age: 1, revision: 50}, {path: fri.db, is: undated, age: 2, revision: 60}]
+  refusal: cannot tell which backup is the newest
+undated files that are newer than the survivor:
+  cause: no-quorum
+  wal: [a, b]
+  sources:
+  - {path: own, age: 900, revision: 5}
+  - {path: thu.db, is: undated, age: 1, revision: 50}
+  - {path: fri.db, is: undated, age: 2, revision: 60}
+  refusal: cannot tell which backup is the newest
 a named file wins over other backups:
   cause: data-damaged
   wal: [a]
