@@ -137,12 +137,12 @@ func (r *batchRecord) keepValue(key string, value []byte, isSecret bool) (kept *
 	return kept, whyNot
 }
 
-// undo returns the record of some writes, or nil if there can be none.
-func (r *batchRecord) undo(target actions.Target, writes []batchWrite, made progress) *actions.Undo {
-	if r.isTooLarge || mask.Holds(target.Name) {
-		return nil
-	}
+func (r *batchRecord) isPossibleFor(target actions.Target) bool {
+	return !r.isTooLarge && !mask.Holds(target.Name)
+}
 
+// undo returns the record of some writes.
+func (r *batchRecord) undo(target actions.Target, writes []batchWrite, made progress) *actions.Undo {
 	here := r.cluster.Recognition()
 	undo := &actions.Undo{Target: target, Digests: actions.Digests{}, Batch: &actions.KeyBatch{
 		Keys: keptOf(writes), EtcdID: strconv.FormatUint(here.EtcdID, 16), KubeUID: here.Etcd.UID, Done: made.done, Total: made.total,

@@ -106,31 +106,31 @@ func (r *batchRun) sendAll(ctx context.Context) error {
 // keepRecord writes the undo record if it lacks a pending write. It also saves the progress, in at most a tenth of the time.
 func (r *batchRun) keepRecord() error {
 	began := time.Now()
-	if r.isRecorded && began.Before(r.recordIsDue) {
+	isCurrent := r.isRecorded && began.Before(r.recordIsDue)
+	if isCurrent || !r.record.isPossibleFor(r.Target()) {
 		return nil
 	}
 
-	undo := r.undo()
-	if undo == nil || len(undo.Batch.Keys) == 0 {
-		return nil
-	}
+	if undo := r.undo(); len(undo.Batch.Keys) > 0 {
+		err := r.request.Keep(undo)
 
-	err := r.request.Keep(undo)
-	switch {
-	case err != nil && !r.made.hasBegun():
-		return err
-	case err != nil && !r.isRecorded:
-		return &actions.StoppedError{Reason: fmt.Sprintf("stopped, because %v: %s", err, r.made.describeEnd())}
+		switch {
+		case err == nil:
+			r.hasRecord = true
+		case !r.made.hasBegun():
+			return err
+		case !r.isRecorded:
+			return &actions.StoppedError{Reason: "stopped, because the undo record cannot be written: " + r.made.describeEnd()}
+		}
 	}
 
 	r.isRecorded = true
-	r.hasRecord = true
 	r.recordIsDue = began.Add(10 * time.Since(began))
 
 	return nil
 }
 
-// undo returns the record of what was sent and what is pending, or nil if there can be none.
+// undo returns the record of what was sent and what is pending.
 func (r *batchRun) undo() *actions.Undo {
 	number := r.transactions
 	for rest := r.pending; len(rest) > 0; number++ {
