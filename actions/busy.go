@@ -50,8 +50,12 @@ func BusyParts(names []string, offered ...Choice) Busy {
 func busyTarget(t Target, fresh impact.Facts, rereads bool) Busy {
 	busy := Busy{names: sets.New(t.String())}
 	for _, fact := range fresh {
-		busy.canReread = busy.canReread || rereads && fact.Varies == impact.VariesInValue
-		busy.gainsDependent = busy.gainsDependent || fact.Varies == impact.VariesInNumber
+		switch fact.Varies {
+		case impact.VariesInValue:
+			busy.canReread = rereads
+		case impact.VariesInNumber:
+			busy.gainsDependent = true
+		}
 	}
 
 	return busy
@@ -166,8 +170,9 @@ func BusyAfter(outcomes []Outcome) Busy {
 	for i, o := range outcomes {
 		if why := o.outdated(); why != nil {
 			busy := why.busy
-			hasOthers := len(outcomes)-i > 1
-			busy.canSkip = busy.canSkip || hasOthers && len(busy.names) > 0
+			if hasOthers := len(outcomes)-i > 1; hasOthers && len(busy.names) > 0 {
+				busy.canSkip = true
+			}
 
 			return busy
 		}

@@ -62,7 +62,8 @@ func (w batchWrite) makesExpire() bool {
 		return false
 	}
 
-	return w.is.isNewLease || w.is.lease != 0 && !w.keepsLease()
+	isLeased := w.is.isNewLease || w.is.lease != 0
+	return isLeased && !w.keepsLease()
 }
 
 // effects returns the actions on a single key that the write amounts to, for the user's rules.

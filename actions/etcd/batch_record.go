@@ -105,8 +105,8 @@ func (r *batchRecord) keepWrite(w, holder *batchWrite) {
 		kept.Was, w.loss.why = r.keepValue(w.key, w.was.Value, holder != nil && holder.is.isSecret)
 	}
 
-	isFromNeeded := w.beginsMove || w.is != nil && kept.Is.Masked
-	if isFromNeeded && w.from != nil && !mask.Holds(string(w.from.Key)) {
+	hasFrom := w.is != nil && w.from != nil && !mask.Holds(string(w.from.Key))
+	if hasFrom && (w.beginsMove || kept.Is.Masked) {
 		kept.From = w.from.Key
 		kept.FromRevision = w.readAt
 	}

@@ -92,9 +92,9 @@ func (s undoState) findFirstUnsent() int {
 			continue
 		}
 
-		// kine reports no create revision for some keys.
 		wasNeverDeleted := kv.CreateRevision != 0 && kv.CreateRevision <= kept.WasRevision
-		if kv.ModRevision == kept.WasRevision || kept.Is == nil && wasNeverDeleted {
+		hasSurvived := kept.Is == nil && wasNeverDeleted
+		if kv.ModRevision == kept.WasRevision || hasSurvived {
 			return kept.Transaction
 		}
 	}

@@ -182,7 +182,7 @@ func (decide seenKeyPlanner) asSeen(t actions.Target, input string) planner {
 		kv := found[t.Name]
 		change, advice := describeConflict(t.Name, seen, kv)
 		conflict := &actions.ConflictError{Reason: change + "; nothing was sent" + advice}
-		if change != "" && (kv == nil || seen == 0) {
+		if existed := seen != 0; existed != (kv != nil) {
 			return batchPlan{}, conflict
 		}
 
