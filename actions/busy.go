@@ -121,7 +121,7 @@ func (b Busy) Notes() (notes impact.Notes) {
 	}
 	if b.Choice == Include && b.canReread {
 		notes = append(notes, impact.Warning.Says("Included even after further changes: "+b.Names(most)+
-			". fathom reads each again and records it for undo. What undo could not restore is skipped."))
+			". After such a change, fathom records the new state for undo, or skips it if undo could not restore it."))
 	}
 	if b.Choice == Include && b.gainsDependent {
 		notes = append(notes, impact.Warning.Says("Further dependents of the kinds shown here are deleted too, unless they hold data: "+b.Names(most)+"."))

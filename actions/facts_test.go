@@ -21,7 +21,7 @@ func TestOnlyALargeCountMayGrow(t *testing.T) {
 		shown := shownFacts{}
 		shown.add(impact.Facts{{Part: "reports", Count: c.shown}})
 
-		if err := shown.check(impact.Facts{{Part: "reports", Count: c.now}}); (err != nil) != c.asksAgain {
+		if err := (Request{facts: shown}).Check(impact.Facts{{Part: "reports", Count: c.now}}); (err != nil) != c.asksAgain {
 			t.Errorf("%+v: %v", c, err)
 		}
 	}

@@ -91,7 +91,7 @@ func (r *Runner) Examine(ctx context.Context, a Action, input string, targets []
 		ctx, cancel := context.WithTimeout(reads.recording(ctx, t), max(PreviewTimeout, a.PreviewTimeout))
 		defer cancel()
 
-		if len(targets) > 1 && a.busy.Skips(t.String()) {
+		if a.busy.Skips(t.String()) {
 			all[i] = Examined{Target: t, Err: errChanged(t)}
 		} else {
 			all[i] = r.previewOne(ctx, a, t, input)

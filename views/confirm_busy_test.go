@@ -297,3 +297,18 @@ func TestIncludedSecretIsSkippedBecauseUndoCouldNotRestoreIt(t *testing.T) {
 		testactions.WantContains(t, end.outcomes[1].Message, m.odd.String(), "undo could not restore")
 	})
 }
+
+func TestSkippingTheLastTargetSendsNothing(t *testing.T) {
+	testclock.Run(t, "scale", func(t *testing.T) {
+		scale, _ := registry.Lookup("workloads.scale")
+		m := newMarkedRun(t, scale, markedCases[scale.ID], 1, 0)
+
+		busy := actions.BusyParts([]string{m.odd.String()}, actions.Skip)
+		busy.Choice = actions.Skip
+		m.act.Action = scale.WithBusy(busy)
+
+		if _, prepared := m.ask(); !prepared.IsRefused() {
+			t.Errorf("asks %q", prepared.Report.Lines())
+		}
+	})
+}

@@ -219,7 +219,8 @@ func (b *Batch) describeSkips(plan batchPlan) []string {
 func (b *Batch) examine(ctx context.Context, c *cluster.Cluster) (p actions.Preview, plan batchPlan, err error) {
 	plan, _, err = b.read(ctx, c, actions.BusyIn(ctx))
 
-	if len(plan.stale) > 0 {
+	record := recordOf(c, plan.writes)
+	if len(plan.stale) > 0 && !record.isTooLarge {
 		names := make([]string, len(plan.stale))
 		for i, key := range plan.stale {
 			names[i] = busyName(key)
@@ -232,7 +233,7 @@ func (b *Batch) examine(ctx context.Context, c *cluster.Cluster) (p actions.Prev
 
 	p.Notes = append(impact.Warning.Each(b.describeSkips(plan)...), plan.allNotes()...)
 	p.Facts = plan.facts()
-	p.Loss = new(recordOf(c, plan.writes).loss(plan.writes))
+	p.Loss = new(record.loss(plan.writes))
 
 	return p, plan, nil
 }
@@ -278,7 +279,7 @@ func staleFact(key string) impact.Fact { return keyFact(key, "skipped", "") }
 // facts returns what [batchRun.admit] compares, other than the losses.
 func (p batchPlan) facts() (facts impact.Facts) {
 	for change := range changesOf(p.writes) {
-		facts = append(facts, selectionFact(change.name()))
+		facts = append(facts, selectionFact(change.name()), change.sourceFact())
 		for _, w := range change {
 			facts = append(facts, w.stateFact())
 		}

@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"context"
 	"slices"
 
 	"fathom/actions"
@@ -48,6 +49,9 @@ func (r *batchRun) outdated(found outdating) error {
 // skipsChanged is always true for an undo, which overwrites no other client's write.
 func (r *batchRun) skipsChanged() bool { return r.isUndo || r.request.Busy().Choice == actions.Skip }
 
+// hasChosen reports whether it is settled what becomes of at least some keys that change.
+func (r *batchRun) hasChosen() bool { return r.isUndo || r.request.Busy().Choice != actions.Undecided }
+
 func (r *batchRun) isFresh(facts ...impact.Fact) bool { return len(r.request.Fresh(facts)) > 0 }
 
 // admit compares a plan with its confirmation, and queues the writes that this or the user's choice covers.
@@ -91,12 +95,17 @@ func (r *batchRun) compare(change keyChange) (changed outdating) {
 		changed.add(r.newKeysName(), busyName(name)+" was created meanwhile.")
 	}
 
+	if len(changed.names) == 0 && r.isFresh(change.sourceFact()) {
+		changed.add(busyName(name), busyName(name)+" was written meanwhile.")
+	}
+
 	for _, w := range change {
 		// The choice for new keys does not reach a key that their copies would overwrite.
 		isPartOfNew := isNew && (w.key == name || w.was == nil)
 
 		switch {
 		case isPartOfNew && len(changed.names) > 0:
+		case slices.Contains(changed.names, busyName(w.key)):
 		case r.isFresh(w.stateFact()), r.isFresh(w.lossFacts()...):
 			changed.add(busyName(w.key), busyName(w.key)+" was written meanwhile.")
 		}
@@ -126,7 +135,7 @@ func (r *batchRun) include(change keyChange) keyChange {
 
 // resolve returns what to send in place of a change whose keys were written after they were read. It returns nil if the change
 // is dropped, and adds to found if the user has to be asked again.
-func (r *batchRun) resolve(change keyChange, now keyVersions, found *outdating) keyChange {
+func (r *batchRun) resolve(ctx context.Context, change keyChange, now keyVersions, found *outdating) keyChange {
 	var changed outdating
 	for _, w := range change {
 		if kv := now.of(w); !hasSameContent(w.was, kv) {
@@ -140,17 +149,19 @@ func (r *batchRun) resolve(change keyChange, now keyVersions, found *outdating) 
 	}
 
 	rebased := change.rebased(r.space, now)
-	isIncluded := change[0].isIncluded || r.includes(changed.names)
-	hasChosen := r.request.Busy().Choice != actions.Undecided
+	isAdmitted := func(name string) bool { return change[0].isIncluded && name == busyName(change.name()) }
+	isIncluded := r.includes(slices.DeleteFunc(slices.Clone(changed.names), isAdmitted))
 
 	switch {
-	case r.made.isHalfMoved && (r.isUndo || hasChosen):
+	case r.made.isHalfMoved && r.hasChosen():
 		r.skipped.add(skipHalfMoved, change.name())
 	case r.isUndo:
 		r.skipped.add(skipChanged, change.name())
 	case rebased == nil && !r.made.isHalfMoved: // another client has deleted the key
 	case r.skipsChanged():
 		r.skipped.add(skipChanged, change.name())
+	case isIncluded && r.request.CheckRules(ctx, actions.Loss{Effects: effectsOf(rebased)}) != nil:
+		r.skipped.add(skipForbidden, change.name())
 	case isIncluded:
 		r.record.learn(rebased)
 		r.record.keep(rebased)

@@ -21,6 +21,7 @@ type batchWrite struct {
 
 	from       *mvccpb.KeyValue // the key whose value it gets, or nil
 	readAt     int64            // the revision at which was and from were read
+	wasSecret  bool             // the old value is masked under the name that it came from
 	beginsMove bool             // the next write takes the value from its original
 
 	// These are set by [batchRecord.keep].
@@ -28,7 +29,7 @@ type batchWrite struct {
 	loss writeLoss
 
 	// These are set while the batch runs.
-	isIncluded      bool // by the user's choice, whatever its key has
+	isIncluded      bool // by the user's choice, whatever the selected key has
 	conflicts       int  // how often etcd has rejected it
 	comparesContent bool // and not the mod revision, because its key is being rewritten with the same value
 }
@@ -141,6 +142,9 @@ func (c keyChange) name() string {
 
 	return c[0].key
 }
+
+// sourceFact is new if the change would copy another value or lease.
+func (c keyChange) sourceFact() impact.Fact { return keyFact(c.name(), "source", versionOf(c[0].from)) }
 
 // rebased returns the change for the present versions of its keys, or nil if the key that it applies to is gone.
 func (c keyChange) rebased(space *keySpace, now keyVersions) keyChange {

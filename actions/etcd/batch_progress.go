@@ -13,6 +13,7 @@ type progress struct {
 	verb        string // "moved"
 	done, total int
 	isHalfMoved bool // one more key is copied, and not yet deleted
+	canBeUndone bool
 }
 
 func (p progress) after(writes []batchWrite) progress {
@@ -46,7 +47,15 @@ func (p progress) describeEnd() string {
 		return "nothing was changed"
 	}
 
-	return p.describe() + "; undo that in :journal, or repeat the action"
+	return p.describe() + "; " + p.advise()
+}
+
+func (p progress) advise() string {
+	if p.canBeUndone {
+		return "undo that in :journal, or repeat the action"
+	}
+
+	return "repeat the action for the rest"
 }
 
 func (b *Batch) verb() string {

@@ -102,7 +102,8 @@ func (r *batchRecord) keepWrite(w, holder *batchWrite) {
 		kept.IsLease = w.is.lease
 	}
 	if w.was != nil {
-		kept.Was, w.loss.why = r.keepValue(w.key, w.was.Value, holder != nil && holder.is.isSecret)
+		isHeldAsSecret := holder != nil && holder.is.isSecret
+		kept.Was, w.loss.why = r.keepValue(w.key, w.was.Value, w.wasSecret || isHeldAsSecret)
 	}
 
 	hasFrom := w.is != nil && w.from != nil && !mask.Holds(string(w.from.Key))

@@ -13,6 +13,7 @@ const (
 	skipChosen       = "as you chose"
 	skipChanged      = "written after the confirmation"
 	skipUnrestorable = "that undo could not restore"
+	skipForbidden    = "that your configuration no longer allows to change"
 	skipTooBusy      = "written faster than fathom can follow"
 	skipHalfMoved    = "copied but not deleted, and written in between"
 	skipTooLarge     = "too large for one transaction"

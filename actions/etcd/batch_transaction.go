@@ -161,26 +161,40 @@ func (v keyVersions) of(w batchWrite) *mvccpb.KeyValue {
 	return w.was
 }
 
-// versionsIn returns the keys of a transaction that etcd has rejected. ok is false if the response lacks any.
-func (t *transaction) versionsIn(resp *pb.TxnResponse) (now keyVersions, ok bool) {
-	now = keyVersions{byKey: map[string]*mvccpb.KeyValue{}, revision: resp.GetHeader().GetRevision()}
-	if len(resp.Responses) != len(t.writes) {
-		return now, false
+func (v keyVersions) add(key string, read *pb.RangeResponse) {
+	v.byKey[key] = nil
+	if len(read.Kvs) > 0 {
+		v.byKey[key] = read.Kvs[0]
 	}
+}
 
-	for i, answer := range resp.Responses {
-		read := answer.GetResponseRange()
-		if read == nil {
-			return now, false
-		}
+// versionsIn returns the keys in the response to a transaction that etcd has rejected.
+func (t *transaction) versionsIn(resp *pb.TxnResponse) keyVersions {
+	now := keyVersions{byKey: map[string]*mvccpb.KeyValue{}, revision: resp.GetHeader().GetRevision()}
 
-		now.byKey[t.writes[i].key] = nil
-		if len(read.Kvs) > 0 {
-			now.byKey[t.writes[i].key] = read.Kvs[0]
+	for i, answer := range resp.Responses[:min(len(resp.Responses), len(t.writes))] {
+		if read := answer.GetResponseRange(); read != nil {
+			now.add(t.writes[i].key, read)
 		}
 	}
 
-	return now, true
+	return now
+}
+
+// readLatest reads a key as it is now, and not at the key space's revision.
+func (s *keySpace) readLatest(ctx context.Context, key string) (keyVersions, error) {
+	ctx, cancel := context.WithTimeout(ctx, actions.ReadTimeout)
+	defer cancel()
+
+	read, err := s.member.KV().Range(ctx, &pb.RangeRequest{Key: []byte(key)})
+	if err != nil {
+		return keyVersions{}, err
+	}
+
+	now := keyVersions{byKey: map[string]*mvccpb.KeyValue{}, revision: read.GetHeader().GetRevision()}
+	now.add(key, read)
+
+	return now, nil
 }
 
 // describeConflict says how a key has changed since it was seen at a mod revision, or returns "". advice ends the message

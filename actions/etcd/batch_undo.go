@@ -115,14 +115,16 @@ func (s undoState) describeChange(kept *actions.BatchKey, why string) string {
 // revert returns the write that gives a key its old state, with this value.
 func (s undoState) revert(kept *actions.BatchKey, value []byte) batchWrite {
 	write := batchWrite{key: string(kept.Name), was: s.now[string(kept.Name)]}
+	write.wasSecret = isWhollyMasked(kept.Is)
 	if kept.Was != nil {
-		// What was masked as a whole may not look like a secret.
-		isSecret := kept.Was.Masked && mask.AllMasked(kept.Was.Text)
-		write.is = &keyState{value: value, lease: kept.WasLease, isSecret: isSecret}
+		write.is = &keyState{value: value, lease: kept.WasLease, isSecret: isWhollyMasked(kept.Was)}
 	}
 
 	return write
 }
+
+// isWhollyMasked is true of a value that may not look like a secret under its present name. It accepts nil.
+func isWhollyMasked(v *actions.KeyValue) bool { return v != nil && v.Masked && mask.AllMasked(v.Text) }
 
 // planAll takes back the writes that were made and still stand. It leaves all other keys as they are.
 func (s undoState) planAll() (plan batchPlan, err error) {

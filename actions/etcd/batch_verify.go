@@ -38,7 +38,7 @@ func (t *transaction) verify(ctx context.Context, c *cluster.Cluster) (actions.S
 
 	if finding == "" && !t.isOnlyWrite() { // etcd cannot be read
 		inDoubt := max(made.done-t.before.done, 1)
-		finding = fmt.Sprintf("%s, with %s more in the last transaction; undo that in :journal, or repeat the action", t.before.describe(), figure.Count(inDoubt))
+		finding = fmt.Sprintf("%s, with %s more in the last transaction; %s", t.before.describe(), figure.Count(inDoubt), t.before.advise())
 	}
 	return status, finding, err
 }

@@ -31,7 +31,6 @@ type batchRun struct {
 
 	transactions int  // that were made
 	isRecorded   bool // the record on disk has pending as it is now
-	hasRecord    bool
 	recordIsDue  time.Time
 }
 
@@ -66,7 +65,7 @@ func (r *batchRun) sendAll(ctx context.Context) error {
 	var doubtful []batchWrite
 	defer func() {
 		r.pending = doubtful
-		if r.hasRecord {
+		if r.made.canBeUndone {
 			r.request.KeepAfter(r.undo())
 		}
 	}()
@@ -83,6 +82,13 @@ func (r *batchRun) sendAll(ctx context.Context) error {
 		r.request.Tell(r.made.String(), 0, 0) // the numbers would be shown as bytes
 		r.request.NoteVerifier(txn.verify)
 
+		if now, hasChanged := r.rereadOriginal(ctx, txn); hasChanged {
+			if err := r.noteConflict(ctx, txn, now); err != nil {
+				return err
+			}
+			continue
+		}
+
 		resp, err := txn.commit(ctx, r.space)
 
 		switch {
@@ -93,7 +99,7 @@ func (r *batchRun) sendAll(ctx context.Context) error {
 		case resp.Succeeded:
 			r.noteMade(txn, resp.GetHeader().GetRevision())
 		default:
-			err = r.noteConflict(txn, resp)
+			err = r.noteConflict(ctx, txn, txn.versionsIn(resp))
 		}
 		if err != nil {
 			return err
@@ -116,7 +122,7 @@ func (r *batchRun) keepRecord() error {
 
 		switch {
 		case err == nil:
-			r.hasRecord = true
+			r.made.canBeUndone = true
 		case !r.made.hasBegun():
 			return err
 		case !r.isRecorded:
@@ -178,14 +184,26 @@ func (r *batchRun) noteRefusal(txn *transaction, err error) error {
 	return nil
 }
 
+// rereadOriginal is for a move on kine, whose copy cannot require that the original is unchanged. If keys are known to be
+// busy, it would otherwise copy an old value, and then fail to delete the original.
+func (r *batchRun) rereadOriginal(ctx context.Context, txn *transaction) (now keyVersions, hasChanged bool) {
+	if !r.space.isKine() || !txn.writes[0].beginsMove || !r.hasChosen() {
+		return now, false
+	}
+
+	original := r.pending[1]
+	now, err := r.space.readLatest(ctx, original.key)
+
+	return now, err == nil && now.of(original).GetModRevision() != original.was.GetModRevision()
+}
+
 // noteConflict queues a rejected transaction's writes again, as far as their keys allow. Those with a conflict go first, while
 // what was read of them is fresh.
-func (r *batchRun) noteConflict(txn *transaction, resp *pb.TxnResponse) error {
-	now, isRead := txn.versionsIn(resp)
+func (r *batchRun) noteConflict(ctx context.Context, txn *transaction, now keyVersions) error {
 	isWritten := func(w batchWrite) bool { return now.of(w).GetModRevision() != w.was.GetModRevision() }
 
 	outcome := "; etcd rejected the write, and " + r.made.describeEnd()
-	if !isRead || !slices.ContainsFunc(txn.writes, isWritten) {
+	if !slices.ContainsFunc(r.wholeChangesOf(txn), isWritten) {
 		return &actions.ConflictError{Reason: "A key was modified concurrently" + outcome}
 	}
 	if w := txn.writes[0]; r.isForOneVersion && !r.mayGoOn(w, now) {
@@ -198,7 +216,7 @@ func (r *batchRun) noteConflict(txn *transaction, resp *pb.TxnResponse) error {
 
 	for change := range changesOf(r.wholeChangesOf(txn)) {
 		if slices.ContainsFunc(change, isWritten) {
-			retried = append(retried, r.resolve(change, now, &found)...)
+			retried = append(retried, r.resolve(ctx, change, now, &found)...)
 		} else {
 			others = append(others, change...)
 		}

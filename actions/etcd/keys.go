@@ -221,7 +221,7 @@ func planEdit(t actions.Target, kv *mvccpb.KeyValue, value []byte) (batchPlan, e
 
 	return batchPlan{writes: []batchWrite{write}, notes: impact.Notes{
 		impact.Plan.Says(fmt.Sprintf("The value of %s will be replaced: size %s before, %s after.", t, valueSize(kv.Value), valueSize(value))),
-		impact.Routine.Says(fmt.Sprintf("Your edit is based on revision %d. The key has been written %s. Saving will fail if the key changes in the meantime.", kv.ModRevision, times(kv.Version))),
+		impact.Routine.Says(fmt.Sprintf("Your edit is based on revision %s. The key has been written %s. A later change is overwritten only if you include the key.", t.ResourceVersion, times(kv.Version))),
 		write.leaseNote(),
 	}}, nil
 }

@@ -3,6 +3,7 @@ package keys
 import (
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -142,6 +143,60 @@ func TestGrowingPrefix(t *testing.T) {
 
 		_, run = o.confirm(action, batch.Target(), "")
 		o.put("/old/3", "x")
+		o.want(run(), actions.Done, want)
+	}
+}
+
+func TestIncludingAnOriginalDoesNotIncludeItsDestination(t *testing.T) {
+	o, p := behindProxy(startEtcd(t, 1))
+	o.put("/a/status", "0")
+
+	batch := etcdactions.MoveKeys(prefix("/a/"), "/b/")
+	_, run := o.confirm(batch.Action(), batch.Target(), "")
+	o.put("/a/status", "1")
+	_, run = o.confirm(chosen(batch.Action(), run(), actions.Include), batch.Target(), "")
+	o.put("/a/status", "2")
+
+	p.set(flavour{}, func(apply func() error) error {
+		o.put("/b/status", "theirs")
+		return apply()
+	})
+	o.want(run(), actions.Conflict, map[string]string{"/a/status": "2", "/b/status": "theirs"})
+}
+
+func TestCopyAsksAgainIfItsOriginalChanges(t *testing.T) {
+	o := newOperator(startEtcd(t, 1))
+	o.put("/a/k", "same")
+	o.put("/b/k", "same")
+
+	batch := etcdactions.CopyKeys(prefix("/a/"), "/b/")
+	_, run := o.confirm(batch.Action(), batch.Target(), "")
+	o.put("/a/k", "unshown")
+	o.want(run(), actions.Conflict, map[string]string{"/a/k": "unshown", "/b/k": "same"})
+}
+
+func TestKeyThatChangesBeforeItsTurnOnKine(t *testing.T) {
+	o, p := behindProxy(startEtcd(t, 1))
+
+	for choice, want := range map[actions.Choice]map[string]string{
+		actions.Skip:    {"/b/first": "x", "/a/status": "2"},
+		actions.Include: {"/b/first": "x", "/b/status": "2"},
+	} {
+		p.set(flavour{isKine: true}, nil)
+		o.remove("/", clientv3.WithPrefix())
+		o.put("/a/first", "x")
+		o.put("/a/status", "0")
+
+		batch := etcdactions.MoveKeys(prefix("/a/"), "/b/")
+		_, run := o.confirm(batch.Action(), batch.Target(), "")
+		o.put("/a/status", "1")
+		_, run = o.confirm(chosen(batch.Action(), run(), choice), batch.Target(), "")
+
+		var once sync.Once
+		p.set(flavour{isKine: true}, func(apply func() error) error {
+			once.Do(func() { o.put("/a/status", "2") })
+			return apply()
+		})
 		o.want(run(), actions.Done, want)
 	}
 }

@@ -23,8 +23,9 @@ type safetyWatch struct {
 	warnings string
 	included string // the names for which the user chose that
 
-	left         map[string]string // what the change has written
-	lostByChange string
+	left           map[string]string // what the change has written
+	lostByChange   string
+	afterLastWrite map[string]string
 }
 
 func valueOf(state string) string {
@@ -66,7 +67,11 @@ func (w *safetyWatch) check(before, after map[string]string) {
 			w.left[key] = after[key]
 		}
 	}
+
+	w.afterLastWrite = after
 }
+
+func (w *safetyWatch) hasOneWrite() bool { return w.isKine || w.flavour.isKine }
 
 func (w *safetyWatch) mayOverwrite(key, state string) bool {
 	if !w.isUndo {
@@ -87,18 +92,21 @@ func (w *safetyWatch) mayOverwrite(key, state string) bool {
 
 func (w *safetyWatch) mayDrop(key, state string, after map[string]string) bool {
 	value := valueOf(state)
+	hasValue := func(state string) bool { return valueOf(state) == value }
+
+	// kine cannot write two keys at once, so another client can replace the first before fathom removes the second. That is
+	// the same as replacing it afterwards.
+	wasGivenTo := func(other string) bool { return w.hasOneWrite() && hasValue(w.afterLastWrite[other]) }
 
 	// Neither a confirmation nor a record makes up for a moved value that does not go back.
 	if name, isCopy := strings.CutPrefix(key, newPrefix); isCopy && w.isUndo && w.kind == "move" {
-		return valueOf(after[oldPrefix+name]) == value || valueOf(after[key]) == value
+		return hasValue(after[oldPrefix+name]) || hasValue(after[key]) || wasGivenTo(oldPrefix+name)
 	}
 
-	hasValue := func(state string) bool { return valueOf(state) == value }
 	isRecorded := func(file []byte) bool { return bytes.Contains(file, []byte(strconv.Quote(value))) }
 
-	// On kine, another client can replace a copy before its original is deleted. That is the same as replacing it afterwards.
-	copyName := newPrefix + strings.TrimPrefix(key, oldPrefix)
-	wasCopied := !w.isUndo && w.kind == "move" && key != copyName && (hasValue(w.left[copyName]) || hasValue(w.shown[copyName]))
+	name, isOriginal := strings.CutPrefix(key, oldPrefix)
+	wasCopied := isOriginal && w.kind == "move" && wasGivenTo(newPrefix+name)
 
 	switch {
 	case slices.ContainsFunc(slices.Collect(maps.Values(after)), hasValue), wasCopied:

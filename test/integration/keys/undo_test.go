@@ -185,3 +185,17 @@ func TestRuleAgainstDeletingRefusesToMakeKeysExpire(t *testing.T) {
 
 	o.want(o.run(etcdactions.LeaseKeys(prefix("/leased/"), etcdactions.Lease{})), actions.Done, map[string]string{"/app/a": "x", "/leased/a": "y"})
 }
+
+func TestUndoOfACopyStoresNoPassword(t *testing.T) {
+	o := newOperator(startEtcd(t, 1))
+	o.put("/app/password", "sunflower")
+
+	copied := o.run(etcdactions.CopyKeys([]etcdactions.Span{{Key: "/app/password"}}, "/app/x"))
+	o.want(o.undo(copied), actions.Done, map[string]string{"/app/password": "sunflower"})
+
+	for path, text := range o.stateFiles() {
+		if strings.Contains(string(text), "sunflower") {
+			t.Errorf("%s has the password: %s", path, text)
+		}
+	}
+}
