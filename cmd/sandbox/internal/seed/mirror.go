@@ -15,7 +15,8 @@ import (
 )
 
 // mirrorPods shows the control plane's static pods in the API, as the kubelets
-// of the control-plane nodes would.
+// of the control-plane nodes would. Only a process that runs has a pod: clients
+// would dial any other API server at its node's made-up address.
 func (s *Sample) mirrorPods(ctx context.Context) error {
 	member := 0
 	for _, n := range s.Nodes {
@@ -26,7 +27,10 @@ func (s *Sample) mirrorPods(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		pods := []*corev1.Pod{s.Spec.APIServerPod(), s.Spec.ControllerPod(), s.Spec.SchedulerPod()}
+		var pods []*corev1.Pod
+		if n.Name == s.Spec.NodeName {
+			pods = append(pods, s.Spec.APIServerPod(), s.Spec.ControllerPod(), s.Spec.SchedulerPod())
+		}
 		if member++; member <= s.Spec.Members {
 			pods = append(pods, s.Spec.EtcdPod(member))
 		}
