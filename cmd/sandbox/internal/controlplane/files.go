@@ -27,10 +27,8 @@ func (s *Spec) WriteFiles(d layout.Dir, b *pki.Bundle) error {
 	if err := s.WriteManifests(d); err != nil {
 		return err
 	}
-	if s.Tunnel() != "" {
-		if err := s.writeEgressConfig(d); err != nil {
-			return err
-		}
+	if err := s.writeEgressConfig(d); err != nil {
+		return err
 	}
 	if s.AuditPolicy != "" {
 		if err := copyAuditPolicy(s.AuditPolicy, d); err != nil {

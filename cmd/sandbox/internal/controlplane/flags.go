@@ -111,12 +111,10 @@ func (s *Spec) apiserverExtra() []string {
 		"--kubelet-certificate-authority=" + layout.PKIDir + "/ca.crt",
 		// A member that hangs must not hold requests for a minute.
 		"--etcd-healthcheck-timeout=5s",
+		"--egress-selector-config-file=" + egressConfigPath,
 	}
 	if s.Steady {
 		flags = append(flags, "--default-unreachable-toleration-seconds=86400")
-	}
-	if s.Tunnel() != "" {
-		flags = append(flags, "--egress-selector-config-file="+egressConfigPath)
 	}
 	return flags
 }

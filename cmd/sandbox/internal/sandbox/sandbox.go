@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"sync"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"fathom/cmd/sandbox/internal/clientproxy"
 	"fathom/cmd/sandbox/internal/control"
 	"fathom/cmd/sandbox/internal/controlplane"
+	"fathom/cmd/sandbox/internal/egress"
 	"fathom/cmd/sandbox/internal/fleet"
 	"fathom/cmd/sandbox/internal/layout"
 	"fathom/cmd/sandbox/internal/peerproxy"
@@ -76,6 +78,12 @@ func (s *Sandbox) run(ctx context.Context) error {
 		return err
 	}
 	defer stopControl()
+	egressListener, err := net.Listen("unix", s.spec.EgressSocket())
+	if err != nil {
+		return fmt.Errorf("egress proxy: %w", err)
+	}
+	defer egressListener.Close()
+	go egress.Proxy{KubeletTunnel: s.spec.Tunnel(), KubeletPort: s.spec.KubeletPort}.Serve(egressListener)
 	err = s.start(ctx)
 	if ctx.Err() != nil {
 		return nil // told to end while starting: that is not a failure

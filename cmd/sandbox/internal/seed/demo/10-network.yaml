@@ -1,5 +1,5 @@
-# Paths that break in different ways, for :path, :routes, :reach and :mesh. The mesh is not Linkerd, because for its numbers the API server
-# would connect to the made-up addresses of the pods.
+# Paths that break in different ways, for :path, :routes, :reach and :mesh. The mesh is not Linkerd, because its numbers come from the pods,
+# whose addresses are made up.
 apiVersion: v1
 kind: Namespace
 metadata: {name: store, labels: {istio-injection: enabled}}
