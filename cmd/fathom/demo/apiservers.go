@@ -13,8 +13,8 @@ import (
 	"fathom/cluster/discover"
 )
 
-// listAPIServers gives the Service kubernetes the address of each API server among values. The sandbox that the sample is
-// from has a pod for each control-plane node but runs one process, so the others would look as if they did not serve.
+// listAPIServers gives the Service kubernetes the address of each API server among values. The sample has a pod for
+// each control-plane node but only one address, so the others would look as if they did not serve.
 func listAPIServers(values map[string][]byte) (err error) {
 	const (
 		sliceKey  = discover.DefaultPrefix + "/endpointslices/default/kubernetes"

@@ -78,7 +78,8 @@ func (s *Sample) Run(ctx context.Context, config *rest.Config) error {
 		}
 	}
 	for _, step := range []func(context.Context) error{
-		s.mirrorPods, s.etcdKeys, s.settled, s.breakRollout, s.outdate, s.goodConditions, s.troubleNodes, s.deleteHeld, s.evict, s.troubled,
+		s.mirrorPods, s.etcdKeys, s.assignLoadBalancer, s.settled,
+		s.breakRollout, s.outdate, s.goodConditions, s.troubleNodes, s.deleteHeld, s.evict, s.troubled,
 	} {
 		if err := step(ctx); err != nil {
 			return err

@@ -75,6 +75,7 @@ kind: IngressClass
 metadata: {name: public}
 spec: {controller: ingress.example.io/controller}
 ---
+# Its TLS Secret is missing, on purpose.
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata: {name: storefront, namespace: shop}

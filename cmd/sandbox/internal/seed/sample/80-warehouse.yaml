@@ -126,6 +126,7 @@ metadata:
   annotations:
     alb.ingress.kubernetes.io/actions.moved: '{"type":"redirect","redirectConfig":{"host":"parcels.example.com","statusCode":"HTTP_301"}}'
 spec:
+  ingressClassName: public
   rules:
   - host: tracking.example.com
     http:
