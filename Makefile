@@ -48,7 +48,7 @@ help:
 	@echo 'make test         unit tests, the cases of the rules, and the tutorial; needs only Go'
 	@echo 'make sweeps       the slow tests in test/sweeps.txt: every view, random histories, several etcd members'
 	@echo 'make race         the packages that own shared state, with the race detector; needs a C compiler'
-	@echo 'make sandbox-suite  the tests on real control planes; needs Linux and tmux'
+	@echo 'make sandbox-suite  the tests on real control planes; needs Linux, tmux and strace'
 	@echo 'make test-all     these four in turn, each test once'
 	@echo 'make check        gofmt, vet, staticcheck'
 	@echo 'make real-node    get kubelet, containerd, runc and busybox for `fathom-sandbox up --real-node`'

@@ -36,6 +36,7 @@ var (
 	withSample   = &testcluster.Sandbox{Args: []string{"--steady"}, Rank: 3, Favoured: true}
 	empty        = &testcluster.Sandbox{Args: []string{"--seed", "none", "--nodes", "4", "--members", "1"}, Rank: 2}
 	withCanaries = &testcluster.Sandbox{Args: []string{"--seed", "none", "--nodes", "3", "--members", "1"}, Rank: 1} // its scenarios plant them
+	demo         = &testcluster.Sandbox{Args: []string{"--seed", "demo", "--steady", "--members", "1"}, Rank: 1}
 	onlyEtcd     = &testcluster.Sandbox{Args: []string{"--etcd-only"}, Rank: 1}
 )
 

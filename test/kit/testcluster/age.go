@@ -14,7 +14,7 @@ import (
 var timestamp = regexp.MustCompile(`20\d\d-\d\d-\d\dT`)
 
 // Age moves all times in the objects ten days back, which only etcd allows. Rules that wait before they report something have then
-// all decided, and none does so between two readings.
+// all decided, and none does so between two readings. It leaves out an object that a controller writes meanwhile.
 func (c *Cluster) Age(t testing.TB) {
 	etcd := c.Etcd(t)
 	all, err := etcd.Get(t.Context(), "/registry/", clientv3.WithPrefix())
@@ -43,7 +43,8 @@ func (c *Cluster) Age(t testing.TB) {
 			}
 			return at.AddDate(0, 0, -10).AppendFormat(nil, layout)
 		})
-		_, err := etcd.Put(t.Context(), string(kv.Key), string(data), clientv3.WithIgnoreLease())
+		unchanged := clientv3.Compare(clientv3.ModRevision(string(kv.Key)), "=", kv.ModRevision)
+		_, err := etcd.Txn(t.Context()).If(unchanged).Then(clientv3.OpPut(string(kv.Key), string(data), clientv3.WithIgnoreLease())).Commit()
 		if err != nil {
 			t.Fatal(err)
 		}
