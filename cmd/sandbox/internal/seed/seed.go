@@ -78,7 +78,7 @@ func (s *Sample) Run(ctx context.Context, config *rest.Config) error {
 		}
 	}
 	for _, step := range []func(context.Context) error{
-		s.mirrorPods, s.etcdKeys, s.assignLoadBalancer, s.settled,
+		s.mirrorPods, s.etcdKeys, s.assignLoadBalancers, s.settled,
 		s.breakRollout, s.outdate, s.goodConditions, s.troubleNodes, s.deleteHeld, s.evict, s.troubled,
 	} {
 		if err := step(ctx); err != nil {
