@@ -12,7 +12,7 @@ import (
 func TestDoctor(t *testing.T) {
 	c := sample(t)
 	out, errs, code := testcluster.Fathom(t, c.Env(t), "doctor", "--timeout=2m")
-	if code != 0 || !strings.Contains(out, "etcd-1") || !strings.Contains(out, "v1.36.3") {
+	if code != 0 || !strings.Contains(out, "etcd-1") || !strings.Contains(out, "v1.38.0") {
 		t.Errorf("doctor: exit %d, %s\n%s", code, errs, out)
 	}
 	// Discovery works without flags and variables, using only the files of a control-plane node.

@@ -78,7 +78,7 @@ func TestMembers(t *testing.T) {
 	for range 4 {
 		small.Keys("PageDown")
 	}
-	small.WaitFor("peer URLs", "storage 3.6")
+	small.WaitFor("peer URLs", "storage 3.7")
 	small.Keys("Enter")
 	small.WaitFor("ROLE")
 

@@ -9,7 +9,7 @@ import (
 )
 
 // Kubernetes takes its version from linker flags; built as a library it calls
-// itself v0.0.0-master, which clients do not parse as 1.36. Setting the
+// itself v0.0.0-master, which clients do not parse as a release. Setting the
 // variables here keeps a plain `go build` enough.
 //
 //go:linkname gitVersion k8s.io/component-base/version.gitVersion
@@ -22,7 +22,7 @@ var gitMajor string
 var gitMinor string
 
 func setVersion() {
-	gitVersion, gitMajor, gitMinor = controlplane.KubernetesVersion, "1", "36"
+	gitVersion, gitMajor, gitMinor = controlplane.KubernetesVersion, "1", "38"
 	// The package cached the old value when it was initialised.
 	_ = version.SetDynamicVersion(gitVersion)
 }

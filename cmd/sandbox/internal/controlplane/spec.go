@@ -15,8 +15,8 @@ import (
 
 // Versions shown by the components; they follow go.mod.
 const (
-	KubernetesVersion = "v1.36.3"
-	EtcdVersion       = "3.6.8"
+	KubernetesVersion = "v1.38.0"
+	EtcdVersion       = "3.7.5"
 )
 
 // Addresses that only name things: nothing listens on or dials them.

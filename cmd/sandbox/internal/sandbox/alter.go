@@ -7,6 +7,7 @@ import (
 
 	"go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/mvccpb"
+	"google.golang.org/protobuf/proto"
 )
 
 // revisionBytes is the length of a key of etcd's bucket of revisions; that of a
@@ -30,11 +31,11 @@ func alterNewest(path string) (key string, err error) {
 		c := b.Cursor()
 		for k, v := c.Last(); k != nil; k, v = c.Prev() {
 			var kv mvccpb.KeyValue
-			if len(k) != revisionBytes || kv.Unmarshal(v) != nil || len(kv.Value) == 0 {
+			if len(k) != revisionBytes || proto.Unmarshal(v, &kv) != nil || len(kv.Value) == 0 {
 				continue
 			}
 			kv.Value[len(kv.Value)-1] ^= 1
-			altered, err := kv.Marshal()
+			altered, err := proto.Marshal(&kv)
 			if err != nil {
 				return err
 			}

@@ -63,5 +63,5 @@ spec:
       nodeSelector: {topology.kubernetes.io/region: eu-central-1} # all nodes but the real one
       containers:
       - name: kube-proxy
-        image: kube-proxy:v1.36.3
+        image: kube-proxy:v1.38.0
         command: [/usr/local/bin/kube-proxy, --config=/var/lib/kube-proxy/config.conf]
