@@ -8,7 +8,8 @@ VERSION ?= $(shell cat cmd/fathom/version.txt)$(addprefix +,$(shell git describe
 LDFLAGS = -s -w -X main.version=$(VERSION)
 # The timeout is for tests that hang. The test targets pass -vet=off because `make check` runs vet.
 TIMEOUT = 40m
-TEST = $(GO) test -vet=off -timeout $(TIMEOUT)
+GO_TEST = $(GO) test
+TEST = $(GO_TEST) -vet=off -timeout $(TIMEOUT)
 # With the default heap, unit tests and staticcheck spend much of their time collecting garbage. Tests of bin/fathom keep the default.
 LARGE_HEAP = GOGC=400 GOMEMLIMIT=3GiB
 # Go's test cache does not see the files that a child process reads, so `make test` always runs these packages.
@@ -96,6 +97,13 @@ dist: bin/fathom
 .PHONY: bin/etcdctl bin/etcdutl
 bin/etcdctl bin/etcdutl:
 	@cd cmd/sandbox && $(GO) build -ldflags='-s -w' -o ../../$@ go.etcd.io/etcd/$(@F)/v3
+
+# What .ci/run reports with.
+.PHONY: bin/gotestsum bin/timings
+bin/gotestsum:
+	@$(GO) build -o $@ gotest.tools/gotestsum
+bin/timings:
+	@$(GO) build -o $@ ./test/timings
 
 # What `fathom-sandbox up --real-node` needs.
 .PHONY: real-node

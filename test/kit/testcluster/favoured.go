@@ -15,7 +15,7 @@ const (
 
 // launchFavoured starts a sandbox that must stay healthy beside compilers and other sandboxes. Where the machine
 // allows it, etcd does not wait for the disk, and the servers get three times the CPU share of another session.
-func launchFavoured(t testing.TB, args []string) (*Cluster, func() error) {
+func launchFavoured(t testing.TB, args []string) (*Cluster, func(testing.TB)) {
 	t.Helper()
 
 	parent := ""

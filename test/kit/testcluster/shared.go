@@ -27,7 +27,7 @@ type Sandbox struct {
 
 	starting sync.Mutex
 	cluster  *Cluster
-	stop     func() error
+	stop     func(testing.TB)
 }
 
 var tests = newQueueFromFlags()
@@ -66,17 +66,13 @@ func (s *Sandbox) Use(t *testing.T, access Access) *Cluster {
 	}
 
 	t.Parallel() // returns when all top-level tests have booked
+	queuedAt := time.Now()
 	tests.advance()
 	<-turn.begun
-
-	began := time.Now()
-	t.Cleanup(func() {
-		t.Logf("%s took %v once it was its turn", t.Name(), time.Since(began).Round(time.Second))
-		tests.end(turn, func() { s.remove(t) })
-	})
+	t.Cleanup(func() { tests.end(turn, func() { s.remove(t) }) })
 
 	s.start(t)
-	began = time.Now()
+	t.Attr("waited", time.Since(queuedAt).String()) // for test/timings
 	return s.cluster
 }
 
@@ -99,9 +95,7 @@ func (s *Sandbox) remove(t *testing.T) {
 		return
 	}
 
-	if err := s.stop(); err != nil {
-		t.Error(err)
-	}
+	s.stop(t)
 	s.cluster = nil
 }
 

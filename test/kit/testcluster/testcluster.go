@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -74,16 +75,12 @@ func root(t testing.TB) string {
 func Start(t testing.TB, args ...string) *Cluster {
 	t.Helper()
 	c, stop := launchIn(t, "", args)
-	t.Cleanup(func() {
-		if err := stop(); err != nil {
-			t.Error(err)
-		}
-	})
+	t.Cleanup(func() { stop(t) })
 	return c
 }
 
-// launchIn starts a sandbox in a new directory below parent. stop ends and removes it.
-func launchIn(t testing.TB, parent string, args []string) (c *Cluster, stop func() error) {
+// launchIn starts a sandbox in a new directory below parent. stop ends and removes it, and tells test/timings what it has cost.
+func launchIn(t testing.TB, parent string, args []string) (c *Cluster, stop func(testing.TB)) {
 	t.Helper()
 	NeedSandbox(t)
 	bin := Binary(t, "fathom-sandbox")
@@ -100,7 +97,8 @@ func launchIn(t testing.TB, parent string, args []string) (c *Cluster, stop func
 		t.Fatal(errors.Join(err, os.Remove(dir)))
 	}
 	c.pid = cmd.Process.Pid
-	stop = func() error {
+	startedAt := time.Now()
+	stop = func(t testing.TB) {
 		_ = cmd.Process.Signal(syscall.SIGTERM)
 		select {
 		case <-done:
@@ -108,12 +106,17 @@ func launchIn(t testing.TB, parent string, args []string) (c *Cluster, stop func
 			_ = cmd.Process.Kill()
 			<-done
 		}
-		return removeAll(dir)
+
+		cpu := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime() // includes the components, for which the sandbox has waited
+		t.Attr("sandbox", fmt.Sprintf("%3.0fs of CPU in %3.0fs, until %s: %s", cpu.Seconds(), time.Since(startedAt).Seconds(), t.Name(), strings.Join(args, " ")))
+		if err := removeAll(dir); err != nil {
+			t.Error(err)
+		}
 	}
 	settled := false
 	defer func() {
 		if !settled {
-			_ = stop() // the test has failed or is skipped already
+			stop(t) // the test has failed or is skipped already
 		}
 	}()
 	deadline := time.After(ReadyTimeout)
