@@ -13,9 +13,9 @@ TEST = $(GO_TEST) -vet=off -timeout $(TIMEOUT)
 # With the default heap, unit tests and staticcheck spend much of their time collecting garbage. Tests of bin/fathom keep the default.
 LARGE_HEAP = GOGC=400 GOMEMLIMIT=3GiB
 # Go's test cache does not see the files that a child process reads, so `make test` always runs these packages.
-UNCACHED = ./internal/house ./test/e2e
-# The packages of `make sandbox-suite`. `make test` runs the tutorial in test/e2e, which needs no sandbox.
-SANDBOXED = ./test/e2e ./test/integration ./test/integration/origins
+UNCACHED = ./internal/house ./test/cluster
+# The packages of `make sandbox-suite`. `make test` runs the tutorial in test/cluster, which needs no sandbox.
+SANDBOXED = ./test/cluster
 # The packages of `make race`: those that own state that goroutines share.
 RACED = ./actions ./actions/forward ./analysis/diagnosis ./analysis/diagnosis/internal/engine ./cluster ./cluster/credentials \
 	./internal/run ./ui ./ui/term ./watchers ./watchers/collect ./watchers/etcd ./watchers/feed ./watchers/podlogs ./watchers/scan
@@ -30,7 +30,7 @@ PACKAGES_WITH_SWEEPS = $(sort $(shell awk '/^\./ && NF > 1 { print $$1 }' test/s
 SWEEP_TESTS = '^($(shell awk '/^\./ { for (i = 2; i <= NF; i++) print $$i }' test/sweeps.txt | paste -sd '|' -))$$'
 
 # With ONCE=1, `make test` leaves out the packages that `make race` and `make sandbox-suite` run.
-NOT_IN_TEST = $(SWEEP_PACKAGES) $(if $(ONCE),$(RACED) $(SANDBOXED),$(filter-out ./test/e2e,$(SANDBOXED)))
+NOT_IN_TEST = $(SWEEP_PACKAGES) $(if $(ONCE),$(RACED) $(SANDBOXED),$(filter-out ./test/cluster,$(SANDBOXED)))
 ALL_PACKAGES = $(patsubst fathom/%,./%,$(shell $(GO) list -e ./...))
 # cmd/fathom takes longest, so it starts first.
 UNIT_PACKAGES = ./cmd/fathom $(filter-out ./cmd/fathom $(UNCACHED) $(NOT_IN_TEST),$(ALL_PACKAGES))
@@ -56,7 +56,7 @@ help:
 	@echo 'make proof        comparisons with other software, and every package raced; PROOF=NAME runs one test, or a group of test/proof/groups.txt'
 	@echo 'make soak         random keys for an hour, or for SOAK'
 	@echo 'make bench        Go benchmarks, every view, 50,000 and 150,000 pods, 1,000,000 etcd keys, and make latency; BENCH=NAME runs one'
-	@echo 'make latency      the scenarios of test/e2e that have limits on time, held to them'
+	@echo 'make latency      the scenarios of test/cluster that have limits on time, held to them'
 	@echo 'make screenshots  regenerate docs/screenshots from a real run'
 
 .PHONY: try

@@ -55,4 +55,4 @@ jobs:
           go-version-file: go.mod
       - run: make bin/fathom
       - name: The terminal, and the tutorial on --demo
-        run: go test -vet=off -count 1 ./ui/term ./test/e2e
+        run: go test -vet=off -count 1 ./ui/term ./test/cluster

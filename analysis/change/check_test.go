@@ -15,7 +15,7 @@ import (
 	"fathom/test/kit/testviews"
 )
 
-// These changes need no other object. test/integration has those that do.
+// These changes need no other object. test/cluster has those that do.
 func TestCheckOfOneObject(t *testing.T) {
 	const (
 		job    = "{apiVersion: batch/v1, kind: Job, spec: {parallelism: 3}, status: {active: 2}}"

@@ -202,7 +202,7 @@ func testRealShell(t *testing.T, c *testcluster.Cluster) {
 	}
 
 	const w, h = 90, 26
-	plain := testcluster.NewTerminal(t, w, h, append(c.Env(t), "TERM=xterm-256color"))
+	plain := testcluster.NewTmux(t, w, h, append(c.Env(t), "TERM=xterm-256color"))
 	stream := filepath.Join(t.TempDir(), "stream")
 	plain.Tmux("pipe-pane", "-O", "exec cat > "+stream)
 	same := func(when string) {

@@ -23,7 +23,7 @@ func TestRecording(t *testing.T) {
 	const w, h = 120, 40
 
 	env := []string{"HOME=" + t.TempDir(), "PATH=" + os.Getenv("PATH"), "LANG=C.UTF-8", "TERM=xterm-256color"}
-	term := testcluster.Open(t, w, h, env, "--demo")
+	term := testcluster.OpenInTmux(t, w, h, env, "--demo")
 
 	var frames []frame
 	show := func(seconds float64, texts ...string) {
@@ -58,8 +58,8 @@ func TestRecording(t *testing.T) {
 }
 
 // killMember kills a child of the fathom that the terminal's shell runs.
-func killMember(t *testing.T, term *testcluster.Terminal, name string) {
-	shell := strings.TrimSpace(term.Tmux("display-message", "-p", "#{pane_pid}"))
+func killMember(t *testing.T, term *testcluster.Tmux, name string) {
+	shell := strconv.Itoa(term.ShellPID())
 	fathom, err := exec.Command("pgrep", "-P", shell).Output()
 	if err != nil {
 		t.Fatalf("finding fathom: %v", err)

@@ -24,7 +24,7 @@ func TestScreenshots(t *testing.T) {
 		{"faults", "-c faults -A", []string{"blocks DNS", "exit 1: panic", "live"}, "waiting"},
 		{"members", "-c members", []string{"leader", "follower", "round trips"}, "measuring…"},
 	} {
-		term := c.Open(t, w, h, shot.args)
+		term := c.OpenInTmux(t, w, h, shot.args)
 		term.WaitFor(shot.wait...)
 		term.WaitGone(shot.gone)
 		if shot.name == "overview" {

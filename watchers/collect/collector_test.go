@@ -22,7 +22,7 @@ import (
 )
 
 // fakeAPI has at most one object of each resource, and watches that deliver nothing. It is for what takes minutes of
-// polling and backoff; test/integration has the collector on a real API server.
+// polling and backoff; test/cluster has the collector on a real API server.
 type fakeAPI struct {
 	mu                   sync.Mutex
 	uid                  string

@@ -1,3 +1,3 @@
-// Package scenario contains what both test/e2e and test/proof do with the whole program: the first briefly and with fixed seeds, the
+// Package scenario contains what both test/cluster and test/proof do with the whole program: the first briefly and with fixed seeds, the
 // second at length or on a real node.
 package scenario

@@ -10,7 +10,7 @@ type Pressed struct {
 	Want  string // empty if the object is gone afterwards
 }
 
-// EveryPress has an entry for each action on objects, in an order that works. test/e2e/pressed_test.go presses the
+// EveryPress has an entry for each action on objects, in an order that works. test/cluster/pressed_test.go presses the
 // keys of those on etcd.
 var EveryPress = []Pressed{
 	{ID: "workloads.image", On: "deployments web", Input: "app=web:2", Field: "{.spec.template.spec.containers[0].image}", Want: "web:2"},

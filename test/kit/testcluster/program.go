@@ -39,15 +39,25 @@ func Print(t testing.TB, env []string, args ...string) (stdout, stderr string, c
 func Open(t testing.TB, w, h int, env []string, args string) *Terminal {
 	t.Helper()
 	term := NewTerminal(t, w, h, env)
-	term.Line(Binary(t, "fathom") + " " + args + "; echo exit=$?")
+	term.startFathom(args)
 	return term
+}
+
+func (x *Terminal) startFathom(args string) {
+	x.t.Helper()
+	x.Line(Binary(x.t, "fathom") + " " + args + "; echo exit=$?")
+}
+
+func (x *Terminal) waitForAPIServer() {
+	x.t.Helper()
+	x.WaitFor("fathom ", "API up")
 }
 
 // Open starts fathom on this cluster, and waits until it has reached the API server.
 func (c *Cluster) Open(t testing.TB, w, h int, args string) *Terminal {
 	t.Helper()
 	term := Open(t, w, h, c.Env(t), args)
-	term.WaitFor("fathom ", "API up")
+	term.waitForAPIServer()
 	return term
 }
 
@@ -63,7 +73,10 @@ func LastLine(screen string) string { return screen[strings.LastIndexByte(screen
 // Command types a command of fathom after ":", and waits until its view has been read and the texts are on the screen.
 func (x *Terminal) Command(line string, see ...string) {
 	x.t.Helper()
-	x.WaitUntil("fathom", func(string) bool { return x.Tmux("display-message", "-p", "#{alternate_on}") == "1" })
+	x.WaitUntil("fathom", func(string) bool {
+		_, isAlternate := x.emulator.status()
+		return isAlternate
+	})
 	x.Act(":"+line+"\r", see...)
 }
 
@@ -74,21 +87,24 @@ var idleMark = regexp.MustCompile(` \[idle \d+\]$`)
 
 // Title returns the window title, without the answer to [Terminal.Act].
 func (x *Terminal) Title() string {
-	return idleMark.ReplaceAllString(x.Tmux("display-message", "-p", "#{pane_title}"), "")
+	title, _ := x.emulator.status()
+	return idleMark.ReplaceAllString(title, "")
 }
 
 // Act types keys for fathom, and waits until they have taken effect or fathom has left the screen. Only then does it look
 // for the texts, so they cannot be left over from before.
 func (x *Terminal) Act(keys string, see ...string) string {
 	x.t.Helper()
-	before := idleMark.FindString(x.Tmux("display-message", "-p", "#{pane_title}", ";", "send-keys", "-l", "--", keys+idleKey))
+	title, _ := x.emulator.status()
+	before := idleMark.FindString(title)
+	x.Type(keys + idleKey)
 
 	x.WaitUntil(fmt.Sprintf("idle after %q", keys), func(string) bool {
-		state := x.Tmux("display-message", "-p", "#{alternate_on} #{pane_title}")
-		mark := idleMark.FindString(state)
+		title, isAlternate := x.emulator.status()
+		mark := idleMark.FindString(title)
 		isIdle := mark != "" && mark != before
 
-		return isIdle || strings.HasPrefix(state, "0")
+		return isIdle || !isAlternate
 	})
 
 	return x.WaitFor(see...)

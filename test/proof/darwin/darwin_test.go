@@ -13,7 +13,7 @@ import (
 func TestProofDarwin(t *testing.T) {
 	for _, args := range [][]string{
 		{"build", "-ldflags=-s -w", "-o", t.TempDir(), "fathom/cmd/fathom"},
-		{"test", "-c", "-vet=off", "-o", t.TempDir(), "fathom/ui/term", "fathom/test/e2e"}, // the workflow's macOS job runs these
+		{"test", "-c", "-vet=off", "-o", t.TempDir(), "fathom/ui/term", "fathom/test/cluster"}, // the workflow's macOS job runs these
 	} {
 		cmd := exec.CommandContext(t.Context(), "go", args...)
 		cmd.Env = append(foreign.BuildEnv(), "GOOS=darwin", "GOARCH=arm64")

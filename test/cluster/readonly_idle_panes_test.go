@@ -1,0 +1,11 @@
+package cluster
+
+import (
+	"testing"
+
+	"fathom/test/kit/scenario"
+)
+
+func TestReadOnlyIdlePanes(t *testing.T) {
+	scenario.IdlePanes(t, own(t, "--etcd-only"), scenario.Mash{Seed: 3, Inputs: 1200})
+}
