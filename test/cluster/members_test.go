@@ -12,8 +12,8 @@ import (
 	"fathom/test/kit/testcluster"
 )
 
-// finding is the JSON of `print findings`, with exactly the documented names.
-type finding struct {
+// printedFinding is the JSON of `print findings`, with exactly the documented names.
+type printedFinding struct {
 	Kind     string   `json:"kind"`
 	Severity string   `json:"severity"`
 	Members  string   `json:"members"`
@@ -104,13 +104,13 @@ func TestMembers(t *testing.T) {
 	if code != 0 {
 		t.Fatalf("print findings: exit %d: %s", code, errs)
 	}
-	var found []finding
+	var found []printedFinding
 	dec := json.NewDecoder(strings.NewReader(out))
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(&found); err != nil {
 		t.Fatalf("print findings -o json: %v\n%s", err, out)
 	}
-	seen := map[string]finding{}
+	seen := map[string]printedFinding{}
 	for _, f := range found {
 		seen[f.Kind] = f
 		if f.Kind != "not-known" && (f.Meaning == "" || f.Next == "") {

@@ -17,6 +17,7 @@ import (
 
 	"fathom/cluster"
 	"fathom/cmd/fathom/app"
+	"fathom/test/kit/testcluster"
 	"fathom/test/kit/testenv"
 	"fathom/test/kit/testorigin"
 	"fathom/test/kit/testsandbox"

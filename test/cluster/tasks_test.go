@@ -84,8 +84,8 @@ func (t task) fathomKeys() string {
 	return strings.Join(all, " ")
 }
 
-// typed returns what a terminal sends for each key.
-func typed(keys string) (out []string) {
+// splitKeys returns what a terminal sends for each key.
+func splitKeys(keys string) (out []string) {
 	for _, word := range strings.Fields(keys) {
 		if len(word) > 1 && strings.ContainsRune(":/", rune(word[0])) {
 			out = append(out, strings.Split(strings.ReplaceAll(word, "_", " "), "")...)
@@ -100,7 +100,7 @@ func typed(keys string) (out []string) {
 func tasksTotal() string {
 	var ours, theirs int
 	for _, t := range tasks {
-		ours, theirs = ours+len(typed(t.fathomKeys())), theirs+len(typed(t.k9s))
+		ours, theirs = ours+len(splitKeys(t.fathomKeys())), theirs+len(splitKeys(t.k9s))
 	}
 
 	return fmt.Sprintf("%d tasks take %d keys in fathom and %d in k9s", len(tasks), ours, theirs)
@@ -109,7 +109,7 @@ func tasksTotal() string {
 // No task takes more keys than in k9s, but for one where fathom asks and k9s does not. The document for those who know k9s says how many.
 func TestKeysLikeK9s(t *testing.T) {
 	for _, x := range tasks {
-		f, k := len(typed(x.fathomKeys())), len(typed(x.k9s))
+		f, k := len(splitKeys(x.fathomKeys())), len(splitKeys(x.k9s))
 		if asks := x.fathom[len(x.fathom)-1].see == nil; f > k+1 || f > k && !asks {
 			t.Errorf("%s: %d keys, k9s needs %d", x.what, f, k)
 		}
@@ -121,7 +121,7 @@ func TestKeysLikeK9s(t *testing.T) {
 	if want := tasksTotal(); !strings.Contains(string(text), want) {
 		t.Errorf("docs/start/k9s.md does not say:\n%s", want)
 	}
-	if got := typed("0 :dp enter ctrl+s"); !slices.Equal(got, []string{"0", ":", "d", "p", "\r", "\x13"}) {
+	if got := splitKeys("0 :dp enter ctrl+s"); !slices.Equal(got, []string{"0", ":", "d", "p", "\r", "\x13"}) {
 		t.Errorf("keys %q", got)
 	}
 }
@@ -145,7 +145,7 @@ func onHighest(title string) func(*pty.Screen) bool {
 
 // on presses the keys, and waits for what they lead to.
 func (p press) on(term *pty.Terminal) error {
-	for _, k := range typed(p.keys) {
+	for _, k := range splitKeys(p.keys) {
 		if err := term.Send(k); err != nil {
 			return err
 		}
@@ -204,7 +204,7 @@ func TestTasks(t *testing.T) {
 				}
 			}
 		}
-		t.Logf("%s: %d keys (%s), in k9s %d (%s)", x.what, len(typed(x.fathomKeys())), x.fathomKeys(), len(typed(x.k9s)), x.k9s)
+		t.Logf("%s: %d keys (%s), in k9s %d (%s)", x.what, len(splitKeys(x.fathomKeys())), x.fathomKeys(), len(splitKeys(x.k9s)), x.k9s)
 		_ = term.Close()
 	}
 }

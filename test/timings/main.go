@@ -39,7 +39,7 @@ type timing struct {
 }
 
 type report struct {
-	tests     []timing // top-level tests that ran, the slowest first
+	tests     []timing // those that ran, the slowest first
 	sandboxes []string
 }
 
@@ -73,6 +73,7 @@ func readReport(in io.Reader) (report, error) {
 
 		name := testName{e.Package, e.Test}
 		hasEnded := e.Action == "pass" || e.Action == "fail"
+		_, hasOwnTurn := waited[name] // a subtest that waits for a sandbox does not count for its parent
 
 		switch {
 		case e.Action == "attr" && e.Key == attrSandbox:
@@ -88,7 +89,7 @@ func readReport(in io.Reader) (report, error) {
 		case e.Test == "" && hasEnded:
 			r.tests = append(r.tests, running[e.Package]...)
 			delete(running, e.Package)
-		case hasEnded && !strings.Contains(e.Test, "/"):
+		case hasEnded && (hasOwnTurn || !strings.Contains(e.Test, "/")):
 			took := time.Duration(e.Elapsed*float64(time.Second)) - waited[name]
 			running[e.Package] = append(running[e.Package], timing{name, took})
 		}
