@@ -120,6 +120,8 @@ func (a *app) up() *cobra.Command {
 	f.Int64Var(&spec.QuotaBytes, "quota-bytes", 0, "etcd's backend quota in bytes; 0 means etcd's default (2 GiB)")
 	f.DurationVar(&spec.CertFor, "cert-for", 0, "how long the certificates are valid, but the authorities'; 0 means a year")
 	f.BoolVar(&spec.EtcdOnly, "etcd-only", false, "only the etcd members: no API server, no workloads")
+	f.StringArrayVar(&spec.EtcdArgs, "etcd-arg", nil, "a further flag for every etcd member, such as --etcd-arg=--election-timeout=5000")
+	f.StringVar(&spec.EtcdClaims, "etcd-claims", "", "let the members report another patch release, such as 3.7.0")
 	f.StringVar(&spec.RealNode, "real-node", "", "add a node that runs real containers, with the programs in this folder")
 	f.Lookup("real-node").NoOptDefVal = besideUs("real-node")
 	f.StringVar(&spec.Kubernetes, "kubernetes", "", "run kube-apiserver, kube-controller-manager and kube-scheduler from this directory")

@@ -220,9 +220,9 @@ func TestEtcdSizes(t *testing.T) {
 	}
 }
 
-// With authentication on, and a user that may not see the status (etcd before 3.5.32 and 3.6.12 shows it to root only).
+// With authentication on, and a client that may not see the status: without --client-cert-auth, its certificate names no user.
 func TestEtcdStatusDenied(t *testing.T) {
-	c := use(t, healthyEtcd, testcluster.Last)
+	c := ownEtcd(t, "--etcd-arg=--client-cert-auth=false")
 	writer := testsandbox.Open(t, etcdOptions(t, c)).Etcd()
 	_, wait := watchMembers(t, openReadOnly(t, c))
 	wait("three members", func(s *raft.Report) error { return healthy(s, 3) })

@@ -20,7 +20,7 @@ import (
 // TestProofAudit compares the findings about the untouched control plane with trivy's. docs/reference/audit.md explains each difference.
 func TestProofAudit(t *testing.T) {
 	trivy := foreign.Conda(t, "trivy", "0.70.0")
-	n, manifests := start(t, "3.6.8"), t.TempDir()
+	n, manifests := start(t, "3.6.17"), t.TempDir()
 	var ours audit.Report
 	if err := json.Unmarshal([]byte(n.sh(t, "fathom audit --read-secrets -o json")), &ours); err != nil {
 		t.Fatal(err)

@@ -11,7 +11,7 @@ import (
 // The kubelet gets the static policy, and :kubelets and :cpus say what it and the cgroup of a pinned pod have.
 func TestProofCPUs(t *testing.T) {
 	const admin = "export KUBECONFIG=/etc/kubernetes/admin.conf\n"
-	n := start(t, "3.6.8")
+	n := start(t, "3.6.17")
 	says := func(view, pattern string) {
 		t.Helper()
 		out := n.sh(t, admin+"fathom print "+view+" 2>&1")

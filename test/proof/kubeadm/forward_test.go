@@ -18,7 +18,7 @@ import (
 
 // TestProofForward runs fathom outside the nodes, with only a kubeconfig, and then with a client certificate.
 func TestProofForward(t *testing.T) {
-	cp1 := startControlPlane(t, "3.6.8")["cp1"]
+	cp1 := startControlPlane(t, "3.6.17")["cp1"]
 	home := t.TempDir()
 	copyFile := func(from, to string) {
 		if err := os.WriteFile(filepath.Join(home, to), []byte(cp1.sh(t, "cat /etc/kubernetes/"+from)), 0o600); err != nil {

@@ -59,7 +59,7 @@ func startControlPlane(t *testing.T, etcd string) controlPlane {
 }
 
 func TestProofRecoverThreeNodes(t *testing.T) {
-	for _, etcd := range []string{"3.5.16", "3.6.8"} {
+	for _, etcd := range []string{"3.5.16", "3.6.17"} {
 		t.Run(etcd, func(t *testing.T) {
 			nodes := startControlPlane(t, etcd)
 			nodes["cp1"].await(t, kubectl+" create configmap before || "+kubectl+" get configmap before")

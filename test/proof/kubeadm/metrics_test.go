@@ -34,7 +34,7 @@ func TestProofMetricsServer(t *testing.T) {
 
 	program := foreign.Addon{Module: "sigs.k8s.io/metrics-server@v0.8.1"}.Build(t, "cmd/metrics-server")
 
-	n := start(t, "3.6.8")
+	n := start(t, "3.6.17")
 	n.install(t, program, "/root/metrics-server")
 	n.sh(t, admin+startMetricsServer)
 	n.await(t, admin+"kubectl top pod busy")

@@ -21,6 +21,7 @@ import (
 
 	nodeoutage "fathom/analysis/outage"
 	"fathom/cluster"
+	"fathom/test/kit/foreign"
 	"fathom/test/kit/testcluster"
 	"fathom/watchers/host"
 )
@@ -76,6 +77,7 @@ func environment(t *testing.T, etcd string) []string {
 	}
 	bin := filepath.Dir(testcluster.Binary(t, "fathom-sandbox"))
 	defaults := []string{"FATHOM_BIN=" + bin, "TOOLS=" + bin + "/kubeadm-node/tools", "PEERS=" + bin + "/kubeadm-node/peers/bin"}
+	defaults = append(defaults, "ETCD36="+foreign.Go(t, "go.etcd.io/etcd/server/v3", "v3.6.17"))
 	return slices.Concat(defaults, os.Environ(), []string{"ETCD=" + etcd})
 }
 

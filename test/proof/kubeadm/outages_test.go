@@ -145,7 +145,7 @@ func TestProofOutages4(t *testing.T) { proveOutages(t, 4) }
 
 // A fathom that starts during an outage, with no flag and no variable but TERM, leads with the cause within 15 s.
 func proveOutages(t *testing.T, quarter int) {
-	n := start(t, "3.6.8")
+	n := start(t, "3.6.17")
 	t.Run("healthy", func(t *testing.T) {
 		if causes, code := n.doctor(t); len(causes) > 0 || code != 0 {
 			t.Errorf("exit code %d, %+v", code, causes)

@@ -41,7 +41,7 @@ kubectl wait --for condition=Ready pod/client pod/hosted --timeout 120s
 // Real connections through kube-proxy and CoreDNS end as :path says. The node's network plugin enforces no policies.
 func TestProofPath(t *testing.T) {
 	const admin = "export KUBECONFIG=/etc/kubernetes/admin.conf\n"
-	n := start(t, "3.6.8")
+	n := start(t, "3.6.17")
 	n.sh(t, admin+services)
 	for _, mode := range []string{"iptables", "nftables"} {
 		n.sh(t, admin+`kubectl -n kube-system get cm kube-proxy -o yaml | sed 's/^\( *mode:\).*/\1 `+mode+`/' | kubectl replace -f -

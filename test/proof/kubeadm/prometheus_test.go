@@ -33,7 +33,7 @@ func TestProofKubeletUsage(t *testing.T) {
 
 	program := foreign.Debian(t, "prometheus", "usr/bin/prometheus")
 
-	n := start(t, "3.6.8")
+	n := start(t, "3.6.17")
 	n.install(t, program, "/root/prometheus")
 	n.sh(t, admin+startPrometheus)
 	n.await(t, admin+"fathom print monitoring | grep default/prometheus:9090")

@@ -10,7 +10,7 @@ import (
 
 // While the control plane starts, fathom names what is not up yet. It never claims that work is not done.
 func TestProofReboot(t *testing.T) {
-	n := start(t, "3.6.8")
+	n := start(t, "3.6.17")
 	n.script(t, "stage.sh", "reboot")
 
 	ofWork := []string{"stalled", "preflight", "addon-not-ready", "service-proxy", "dns", "kubelet-access"}

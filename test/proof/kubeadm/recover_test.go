@@ -52,7 +52,7 @@ func (n node) scales(t *testing.T) {
 }
 
 func TestProofRecover(t *testing.T) {
-	for _, etcd := range []string{"3.5.16", "3.6.8"} {
+	for _, etcd := range []string{"3.5.16", "3.6.17"} {
 		t.Run(etcd, func(t *testing.T) {
 			n := start(t, etcd)
 			t.Run("wal-damaged", func(t *testing.T) {

@@ -3,11 +3,13 @@
 package child
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"strconv"
 	"strings"
 
+	etcdversion "go.etcd.io/etcd/api/v3/version"
 	"go.etcd.io/etcd/server/v3/etcdmain"
 	"golang.org/x/sys/unix"
 	apiserver "k8s.io/kubernetes/cmd/kube-apiserver/app"
@@ -52,6 +54,7 @@ func Main(args []string) int {
 	}
 	if controlplane.MemberIndex(name) > 0 {
 		clearEtcdEnv()
+		etcdversion.Version = cmp.Or(os.Getenv(controlplane.EtcdClaimsEnv), etcdversion.Version)
 		etcdmain.Main(append([]string{"etcd"}, flags...))
 		return 0
 	}

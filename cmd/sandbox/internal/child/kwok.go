@@ -105,10 +105,14 @@ func (c *clientSources) config() (controllers.Config, error) {
 	if conf.RESTClient, err = rest.RESTClientFor(restConfig); err != nil {
 		return conf, err
 	}
-	if conf.TypedClient, err = kubernetes.NewForConfig(restConfig); err != nil {
+
+	// kwok sets a serializer for unstructured objects, and since client-go 0.38 typed clients no longer replace it.
+	typedConfig := rest.CopyConfig(restConfig)
+	typedConfig.NegotiatedSerializer = nil
+	if conf.TypedClient, err = kubernetes.NewForConfig(typedConfig); err != nil {
 		return conf, err
 	}
-	if conf.TypedKwokClient, err = versioned.NewForConfig(restConfig); err != nil {
+	if conf.TypedKwokClient, err = versioned.NewForConfig(typedConfig); err != nil {
 		return conf, err
 	}
 	if conf.ID, err = controllers.Identity(); err != nil {

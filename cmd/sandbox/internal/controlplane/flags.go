@@ -3,6 +3,7 @@ package controlplane
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -50,7 +51,7 @@ func (s *Spec) etcdExtra(n int) []string {
 	if !s.Fsync {
 		extra = append(extra, "--unsafe-no-fsync")
 	}
-	return append(extra, s.quotaFlag()...)
+	return slices.Concat(extra, s.quotaFlag(), s.EtcdArgs)
 }
 
 func (s *Spec) quotaFlag() []string {

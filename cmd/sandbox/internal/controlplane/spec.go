@@ -72,6 +72,10 @@ type Spec struct {
 	Steady bool `json:"steady,omitempty"`
 	// EtcdOnly leaves everything but the etcd members away.
 	EtcdOnly bool `json:"etcdOnly,omitempty"`
+	// EtcdArgs are further flags for every member. They override the sandbox's own.
+	EtcdArgs []string `json:"etcdArgs,omitempty"`
+	// EtcdClaims is the version that the members report; "" means their real one.
+	EtcdClaims string `json:"etcdClaims,omitempty"`
 	// CertFor is how long the leaf certificates are valid; 0 means a year.
 	CertFor time.Duration `json:"certFor,omitempty"`
 	// RealNode is the folder with the programs of a real node; "" means that there is none.
@@ -180,11 +184,15 @@ func Load(d layout.Dir) (*Spec, error) {
 // collects garbage when the heap has grown by two fifths, not when it has
 // doubled: what an operator can do in the manifest of a static pod.
 func (s *Spec) Env() []string {
+	env := []string{EtcdClaimsEnv + "=" + s.EtcdClaims}
 	if s.Lean {
-		return []string{"GOGC=40"}
+		env = append(env, "GOGC=40")
 	}
-	return nil
+	return env
 }
+
+// EtcdClaimsEnv passes [Spec.EtcdClaims] to a member.
+const EtcdClaimsEnv = "FATHOM_SANDBOX_ETCD_CLAIMS"
 
 // BehaviourLabel on a pod says how it does badly: one of the Behaviours. kwok
 // leaves such a pod to the kubelet package.

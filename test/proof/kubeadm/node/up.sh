@@ -1,9 +1,9 @@
 #!/bin/bash
-# A real kubeadm control-plane node in namespaces of its own: NODE_DIR=FOLDER [ETCD=3.6.8|3.5.16] [PROXY=iptables|nftables|ipvs] up.sh
+# A real kubeadm control-plane node in namespaces of its own: NODE_DIR=FOLDER [ETCD=3.6.17|3.5.16] [PROXY=iptables|nftables|ipvs] up.sh
 set -euo pipefail; . "$(dirname "$0")/lib.sh"
 node_pid >/dev/null && { echo "it is up already"; exit 1; }
 "$S/tools.sh"; echo "tools and images: ${SECONDS}s"
-ETCD=${ETCD:-$([ -e "$T/images/etcd_3.6.8-0.tar" ] && echo 3.6.8 || echo 3.5.16)}
+ETCD=${ETCD:-$([ -e "$T/images/etcd_3.6.17-0.tar" ] && echo 3.6.17 || echo 3.5.16)}
 rm -rf "$R"; mkdir -p "$R"; cd "$R"
 mkdir -p usr .usr/{upper,work} usr-local/bin opt/{peers,fathom,tools,scripts} run tmp dev proc sys root var/{log,tmp,lib/{etcd,kubelet}} \
 	etc/{systemd/system,containerd,cni/net.d,kubernetes/manifests,ssl/certs} root/patches
