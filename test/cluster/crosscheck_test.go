@@ -103,7 +103,8 @@ func testEveryStoredKind(t *testing.T, s *sandbox) {
 	}
 	for kind, verdict := range converted {
 		t.Logf("converted: %s: %s", kind, verdict)
-		if !strings.Contains(kind, "CustomResourceDefinition") { // stored as v1beta1 to this day
+		isStoredAsBeta := strings.Contains(kind, "CustomResourceDefinition") || strings.Contains(kind, "ClusterTrustBundle")
+		if !isStoredAsBeta {
 			t.Errorf("%s is compared across a conversion", kind)
 		}
 	}

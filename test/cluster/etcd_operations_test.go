@@ -212,9 +212,11 @@ func testNewMember(t *testing.T, e *etcdRig, n int) {
 		st, err := e.cli.Status(ctx, m.ClientURLs[0])
 		return err == nil && st.IsLearner && st.Leader != 0 && st.RaftAppliedIndex > 0
 	})
-	if o := e.Act("members.update-peers", elsewhere, e.targetOf(m)); o.Status != actions.Refused || !strings.Contains(o.Message, "#21694") {
-		t.Errorf("peer URLs of a learner: %+v", o)
+	e.do("members.update-peers", elsewhere, e.targetOf(m))
+	if m = find(); !m.IsLearner {
+		t.Error("new peer URLs have promoted the learner, as in etcd#21694")
 	}
+	e.do("members.update-peers", peer, e.targetOf(m))
 	e.do("members.promote", "", e.targetOf(m))
 	if m = find(); m.IsLearner {
 		t.Error("according to another client, it is still a learner")

@@ -33,7 +33,7 @@ func TestReadOnlyWalk(t *testing.T) {
 		{"space /registry/pods", []string{"space", "Press r to scan"}},
 		{"etcd leases", []string{"leases", "details loaded for"}},
 		{"etcd users", []string{"users", "Raft proposal", "These requests are blocked"}},
-		{"findings", []string{"─ findings", "etcd 3.7.5"}},
+		{"findings", []string{"─ findings", "certificate expires"}}, // the recorder's
 		{"history /registry/namespaces/default", []string{"─ history"}},
 		{"watch /registry/leases/", []string{"─ watch", "live"}},
 		{"backups", []string{"─ backups"}},

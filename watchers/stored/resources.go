@@ -49,6 +49,10 @@ var (
 	}
 )
 
+// storedAsBeta are served as v1 but stored in a beta version with the same fields, so that the API server can be downgraded
+// (NewStorageFactoryConfigEffectiveVersion in Kubernetes 1.38).
+var storedAsBeta = []string{"clustertrustbundles", "devicetaintrules", "storageversionmigrations"}
+
 // builtIn returns the resources that an API server stores without a CRD, each in its most stable version.
 var builtIn = sync.OnceValue(func() map[schema.GroupResource]*resource {
 	all := map[schema.GroupResource]*resource{}
@@ -56,7 +60,8 @@ var builtIn = sync.OnceValue(func() map[schema.GroupResource]*resource {
 		plural, singular := meta.UnsafeGuessKindToResource(kind)
 		if was := all[plural.GroupResource()]; was == nil || version.CompareKubeAwareVersionStrings(kind.Version, was.Version) > 0 {
 			all[plural.GroupResource()] = &resource{Resource: cluster.Resource{Name: plural.Resource, Singular: singular.Resource, Kind: kind.Kind, Group: kind.Group,
-				Version: kind.Version, ShortNames: strings.Fields(shortNames[plural.Resource]), Namespaced: !slices.Contains(clusterScoped, plural.Resource)}}
+				Version: kind.Version, ShortNames: strings.Fields(shortNames[plural.Resource]), Namespaced: !slices.Contains(clusterScoped, plural.Resource)},
+				alike: slices.Contains(storedAsBeta, plural.Resource)}
 		}
 	}
 	for kind := range scheme.Scheme.AllKnownTypes() {

@@ -116,7 +116,7 @@ func walkIdlePanes(t *testing.T, rec *testcluster.Recorder, c *testcluster.Clust
 	term.WaitFor("READ-ONLY", "etcd-1", "etcd-2", "etcd-3", "leader", "follower")
 	for range 5 {
 		term.Command("members", "─ members", "quorum 3/3")
-		term.Command("findings", "─ findings", "etcd 3.7.5")
+		term.Command("findings", "─ findings", "certificate expires") // the recorder's
 		term.Command("consistency", "─ consistency", "Live checks")
 		term.Type("H")
 		term.WaitFor("all 3 voters have the same data")
