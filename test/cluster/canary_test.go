@@ -89,7 +89,7 @@ func testCanaries(t *testing.T) {
 
 // TestCanaries is the quick form of TestProofCanaries: every planted object as YAML, the logs, and a dump.
 func TestCanaries(t *testing.T) {
-	c := use(t, withCanaries, testcluster.First)
+	c := use(t, withPlants, testcluster.Alone)
 
 	var set canary.Set
 	set.Plant(t, c)

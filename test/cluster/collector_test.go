@@ -56,7 +56,7 @@ type collected struct {
 }
 
 func TestCollectedHistory(t *testing.T) {
-	s := useControlPlane(t, withoutSample, testcluster.Last)
+	s := useControlPlane(t, withPlants, testcluster.Alone)
 
 	c := &collected{sandbox: s, namespace: s.namespace(t), dir: t.TempDir(), random: rand.New(rand.NewPCG(1, 0))}
 	c.start(t)

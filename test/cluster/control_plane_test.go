@@ -18,18 +18,10 @@ import (
 	"fathom/test/kit/testsandbox"
 )
 
-// The shared sandboxes.
-var (
-	withoutSample = &testcluster.Sandbox{Args: []string{"--seed", "none", "--members", "1", "--nodes", "1", "--zones", "1"}, Rank: 1}
-	healthyEtcd   = &testcluster.Sandbox{Args: []string{"--etcd-only"}}
-	// Its tests kill, freeze and cut off members.
-	troubledEtcd = &testcluster.Sandbox{Args: []string{"--etcd-only"}, Rank: 1}
-)
-
 // TestControlPlane has the parts that leave the control plane running. Those that look at all of the sample workloads come first, then
 // those that change something in a namespace of their own.
 func TestControlPlane(t *testing.T) {
-	s := ownSample(t)
+	s := useControlPlane(t, withSample, testcluster.First)
 	s.sideBySide(t, parts{
 		"Doctor": testDoctor, "Viewer": testViewer, "ReadOnly": testReadOnly,
 		"TypedKinds": testTypedKinds, "Tables": testTables, "Pictures": testPictures, "Logs": testLogs, "EveryStoredKind": testEveryStoredKind,
@@ -42,9 +34,9 @@ func TestControlPlane(t *testing.T) {
 	t.Run("Members", func(t *testing.T) { testMembersBelowKubernetes(t, s) }) // requests time out while the leader changes
 }
 
-// TestSafetyCheck compares confirmations with what the controllers then delete. It takes longest, so it begins first.
+// TestSafetyCheck compares confirmations with what the controllers then delete.
 func TestSafetyCheck(t *testing.T) {
-	s := ownForSafetyCheck(t)
+	s := useControlPlane(t, empty, testcluster.Alone)
 	s.sideBySide(t, parts{"RandomRemovals": withSeeds(testRandomRemovals, 0), "RoutineChanges": testRoutineChanges})
 	// Each CRD that these add is one more kind for later confirmations to read.
 	s.sideBySide(t, parts{
@@ -78,19 +70,13 @@ func useControlPlane(t *testing.T, s *testcluster.Sandbox, access testcluster.Ac
 // ownSample returns a new control plane with the sample workloads.
 func ownSample(t *testing.T, args ...string) *sandbox {
 	t.Helper()
-	return useControlPlane(t, &testcluster.Sandbox{Args: append(args, "--steady"), Rank: 2}, testcluster.Last)
+	return useControlPlane(t, &testcluster.Sandbox{Args: append(args, "--steady"), Rank: 1}, testcluster.Last)
 }
 
-// ownForSafetyCheck has one member and no sample: its tests write much, and add nodes on which the sample's DaemonSets would start pods.
+// ownForSafetyCheck returns a new control plane like [empty].
 func ownForSafetyCheck(t *testing.T) *sandbox {
 	t.Helper()
-	return useControlPlane(t, &testcluster.Sandbox{Args: []string{"--seed", "none", "--members", "1", "--nodes", "4"}, Rank: 3}, testcluster.Last)
-}
-
-// ownEtcd returns a new etcd cluster.
-func ownEtcd(t *testing.T, args ...string) *testcluster.Cluster {
-	t.Helper()
-	return own(t, append(args, "--etcd-only")...)
+	return useControlPlane(t, &testcluster.Sandbox{Args: emptyArgs, Rank: 3}, testcluster.Last)
 }
 
 type parts map[string]func(*testing.T, *sandbox)
@@ -126,7 +112,7 @@ func (s *sandbox) runner(t *testing.T) *testactions.Rig {
 // namespace creates a namespace for one test. It goes with the sandbox.
 func (s *sandbox) namespace(t *testing.T) string {
 	t.Helper()
-	ns, err := s.kube.CoreV1().Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "test-"}}, metav1.CreateOptions{})
+	ns, err := s.kube.CoreV1().Namespaces().Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{GenerateName: "z-test-"}}, metav1.CreateOptions{})
 	must(t, err)
 	return ns.Name
 }

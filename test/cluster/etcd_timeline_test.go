@@ -25,7 +25,7 @@ type historyOfEtcd struct {
 }
 
 func TestHistoryUnderDisruptions(t *testing.T) {
-	h := &historyOfEtcd{Cluster: ownEtcd(t, "--members", "1")}
+	h := &historyOfEtcd{Cluster: ownLong(t, "--etcd-only", "--members", "1")}
 	h.put(t, "/registry/namespaces/kube-system", `{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"kube-system"}}`)
 	h.putConfigMap(t, "first")
 

@@ -31,7 +31,7 @@ import (
 // from one reading of the roles and bindings, and some are printed by the views, which read everything again.
 func TestRBAC(t *testing.T) {
 	const questions, printEvery = 5000, 50
-	s := useControlPlane(t, withoutSample, testcluster.First)
+	s := useControlPlane(t, withPlants, testcluster.First)
 	g := generator{rand.New(rand.NewPCG(25, 4))}
 	g.policy(t, s)
 

@@ -15,7 +15,7 @@ func testReadOnlyViews(t *testing.T) {
 // One view each for workloads, secrets and etcd. TestProofReadOnlyViews presses those of all views.
 func TestEveryKeyInReadOnlyMode(t *testing.T) {
 	start := func(t *testing.T) *testcluster.Cluster {
-		return use(t, withCanaries, testcluster.Last) // it kills the controllers
+		return use(t, withPlants, testcluster.Last) // it kills the controllers
 	}
 
 	inOwnProcess(t, start, func(c *testcluster.Cluster) {

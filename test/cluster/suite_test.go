@@ -1,7 +1,8 @@
-// Package e2e runs the built program on real control planes and etcd clusters, as a user does.
+// Package cluster tests fathom on real control planes and etcd clusters: the built program as a user runs it, and its packages by
+// their exported names. One binary has all these tests, so that one queue decides which sandboxes run.
 //
-// Each file has one scenario. It begins by asking for a sandbox: one of those in this file, or [own] if none of them serves.
-// Scenarios run side by side, and each can run alone. They wait for conditions; time only counts with -timed.
+// A scenario begins by asking for a sandbox of sandboxes_test.go. Scenarios run side by side, and each can run alone. They wait for
+// conditions; time only counts with -timed.
 package cluster
 
 import (
@@ -31,53 +32,6 @@ func TestMain(m *testing.M) {
 		withSample.Favoured = false
 	}
 	os.Exit(testcluster.RunTests(m))
-}
-
-// The shared sandboxes.
-var (
-	withSample   = &testcluster.Sandbox{Args: []string{"--steady"}, Rank: 3, Favoured: true}
-	empty        = &testcluster.Sandbox{Args: []string{"--seed", "none", "--nodes", "4", "--members", "1"}, Rank: 2}
-	withCanaries = &testcluster.Sandbox{Args: []string{"--seed", "none", "--nodes", "3", "--members", "1"}, Rank: 1} // its scenarios plant them
-	demo         = &testcluster.Sandbox{Args: []string{"--seed", "demo", "--steady", "--members", "1"}, Rank: 1}
-	onlyEtcd     = &testcluster.Sandbox{Args: []string{"--etcd-only"}, Rank: 1}
-)
-
-// use waits for a scenario's turn on a sandbox.
-func use(t *testing.T, s *testcluster.Sandbox, access testcluster.Access) *testcluster.Cluster {
-	if *timed && !limited[t.Name()] {
-		t.Skip("it has no limits on time")
-	}
-
-	return s.Use(t, access)
-}
-
-// sample returns the control plane with the sample workloads, which others use at the same time. A scenario may read all of it, and
-// changes only its own [namespace] and its own keys.
-func sample(t *testing.T) *testcluster.Cluster { return use(t, withSample, testcluster.Beside) }
-
-// sampleAlone returns the same control plane when nobody else uses it. A scenario may disturb it, and leaves it running.
-func sampleAlone(t *testing.T) *testcluster.Cluster { return use(t, withSample, testcluster.Alone) }
-
-// emptyAlone returns a small control plane without the sample when nobody else uses it. A scenario may compact its etcd.
-func emptyAlone(t *testing.T) *testcluster.Cluster { return use(t, empty, testcluster.Alone) }
-
-// sharedEtcd returns three members of etcd, on which a scenario changes only its own keys.
-func sharedEtcd(t *testing.T) *testcluster.Cluster { return use(t, onlyEtcd, testcluster.Beside) }
-
-// own returns a new sandbox with arguments for `up`.
-func own(t *testing.T, args ...string) *testcluster.Cluster {
-	return use(t, &testcluster.Sandbox{Args: args}, testcluster.Last)
-}
-
-// ownLong is like own for a scenario that takes a minute or more. These begin first, so that none runs by itself at the end.
-func ownLong(t *testing.T, args ...string) *testcluster.Cluster {
-	return use(t, &testcluster.Sandbox{Args: args, Rank: 1}, testcluster.Last)
-}
-
-// ownPair returns two new sandboxes. They take two turns, so they come last.
-func ownPair(t *testing.T, args ...string) (first, second *testcluster.Cluster) {
-	first = use(t, &testcluster.Sandbox{Args: args, Rank: -1, Extra: 1}, testcluster.Last)
-	return first, testcluster.Start(t, args...)
 }
 
 // namespace creates a scenario's own namespace. It goes with the sandbox. Its name puts it behind the samples in every list.

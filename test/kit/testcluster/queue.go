@@ -14,6 +14,7 @@ type queue struct {
 
 	mu        sync.Mutex
 	sandboxes []*queuedSandbox // in the order in which they start
+	booked    []*Sandbox       // also those that have stopped
 }
 
 // pool limits how many sandboxes run at once.
@@ -56,10 +57,18 @@ func (q *queue) findOrAdd(s *Sandbox) *queuedSandbox {
 		}
 	}
 
+	q.booked = append(q.booked, s)
 	added := &queuedSandbox{Sandbox: s}
 	q.sandboxes = append(q.sandboxes, added)
 	slices.SortStableFunc(q.sandboxes, func(a, b *queuedSandbox) int { return cmp.Compare(b.Rank, a.Rank) })
 	return added
+}
+
+func (q *queue) listBooked() []*Sandbox {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+
+	return slices.Clone(q.booked)
 }
 
 // advance begins every turn that may begin.

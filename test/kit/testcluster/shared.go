@@ -3,6 +3,7 @@ package testcluster
 import (
 	"flag"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -34,7 +35,7 @@ var tests = newQueueFromFlags()
 
 func newQueueFromFlags() *queue {
 	q := &queue{}
-	flag.IntVar(&q.general.size, "sandboxes", 2, "how many sandboxes may run at once")
+	flag.IntVar(&q.general.size, "sandboxes", 3, "how many sandboxes may run at once")
 	flag.IntVar(&q.etcdOnly.size, "etcd-sandboxes", 2, "how many more may run if they have only etcd")
 	flag.IntVar(&q.seats, "seats", 4, "how many tests may use a shared sandbox at once")
 	return q
@@ -60,6 +61,10 @@ func (s *Sandbox) Use(t *testing.T, access Access) *Cluster {
 	t.Helper()
 	NeedSandbox(t)
 
+	if isSubtest := strings.Contains(t.Name(), "/"); isSubtest && !s.hasOnlyEtcd() && !impliedByTag {
+		t.Fatal("only a top-level test may ask for a control plane, so that BookedControlPlanes counts it")
+	}
+
 	turn, err := tests.book(s, access)
 	if err != nil {
 		t.Fatal(err)
@@ -76,17 +81,40 @@ func (s *Sandbox) Use(t *testing.T, access Access) *Cluster {
 	return s.cluster
 }
 
+// BookedControlPlanes calls t.Parallel, and returns the arguments of each control plane that the top-level tests have asked for.
+// Proofs ask for as many as they need, so it skips a run that includes them.
+func BookedControlPlanes(t *testing.T) (args []string) {
+	if impliedByTag {
+		t.Skip("only CI's control planes are limited")
+	}
+
+	t.Parallel() // returns when all top-level tests have booked
+	for _, s := range tests.listBooked() {
+		if !s.hasOnlyEtcd() {
+			args = append(args, slices.Repeat([]string{strings.Join(s.Args, " ")}, 1+s.Extra)...)
+		}
+	}
+
+	return args
+}
+
 func (s *Sandbox) start(t *testing.T) {
 	t.Helper()
 	s.starting.Lock()
 	defer s.starting.Unlock()
 
+	o := launchOptions{args: s.Args}
+	if tests.general.size > 1 {
+		// Dozens of servers share the cores. With one thread each, they spend less on waking threads and looking for work.
+		o.env = []string{"GOMAXPROCS=1"}
+	}
+
 	switch {
 	case s.cluster != nil:
 	case s.Favoured:
-		s.cluster, s.stop = launchFavoured(t, s.Args)
+		s.cluster, s.stop = launchFavoured(t, o)
 	default:
-		s.cluster, s.stop = launchIn(t, "", s.Args)
+		s.cluster, s.stop = launch(t, o)
 	}
 }
 

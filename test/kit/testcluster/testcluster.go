@@ -74,23 +74,34 @@ func root(t testing.TB) string {
 // test ends. If the machine cannot run it, the test is skipped with the reason.
 func Start(t testing.TB, args ...string) *Cluster {
 	t.Helper()
-	c, stop := launchIn(t, "", args)
+	if !impliedByTag {
+		t.Fatal("a test in CI gets its sandbox from Sandbox.Use in test/cluster, which queues and counts it")
+	}
+
+	c, stop := launch(t, launchOptions{args: args})
 	t.Cleanup(func() { stop(t) })
 	return c
 }
 
-// launchIn starts a sandbox in a new directory below parent. stop ends and removes it, and tells test/timings what it has cost.
-func launchIn(t testing.TB, parent string, args []string) (c *Cluster, stop func(testing.TB)) {
+type launchOptions struct {
+	args   []string // for `up`
+	env    []string // in addition to that of the test
+	parent string   // of the sandbox's directory; "" is the temporary directory
+}
+
+// launch starts a sandbox in a new directory. stop ends and removes it, and tells test/timings what it has cost.
+func launch(t testing.TB, o launchOptions) (c *Cluster, stop func(testing.TB)) {
 	t.Helper()
 	NeedSandbox(t)
 	bin := Binary(t, "fathom-sandbox")
-	dir, err := os.MkdirTemp(parent, "fathom-test-") // not t.TempDir: its names are too long for a Unix socket
+	dir, err := os.MkdirTemp(o.parent, "fathom-test-") // not t.TempDir: its names are too long for a Unix socket
 	if err != nil {
 		t.Fatal(err)
 	}
 	c = &Cluster{Dir: dir, bin: bin}
 	var out bytes.Buffer
-	cmd := exec.Command(c.bin, append([]string{"up", "--dir", dir}, args...)...)
+	cmd := exec.Command(c.bin, append([]string{"up", "--dir", dir}, o.args...)...)
+	cmd.Env = append(os.Environ(), o.env...)
 	cmd.Stdout, cmd.Stderr = &out, &out
 	done, err := startChild(cmd)
 	if err != nil {
@@ -108,7 +119,7 @@ func launchIn(t testing.TB, parent string, args []string) (c *Cluster, stop func
 		}
 
 		cpu := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime() // includes the components, for which the sandbox has waited
-		t.Attr("sandbox", fmt.Sprintf("%3.0fs of CPU in %3.0fs, until %s: %s", cpu.Seconds(), time.Since(startedAt).Seconds(), t.Name(), strings.Join(args, " ")))
+		t.Attr("sandbox", fmt.Sprintf("%3.0fs of CPU in %3.0fs, until %s: %s", cpu.Seconds(), time.Since(startedAt).Seconds(), t.Name(), strings.Join(o.args, " ")))
 		if err := removeAll(dir); err != nil {
 			t.Error(err)
 		}
