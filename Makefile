@@ -14,8 +14,6 @@ TEST = $(GO_TEST) -vet=off -timeout $(TIMEOUT)
 LARGE_HEAP = GOGC=400 GOMEMLIMIT=3GiB
 # Go's test cache does not see the files that a child process reads, so `make test` always runs these packages.
 UNCACHED = ./internal/house ./test/cluster
-# The packages of `make sandbox-suite`. `make test` runs the tutorial in test/cluster, which needs no sandbox.
-SANDBOXED = ./test/cluster
 # The packages of `make race`: those that own state that goroutines share.
 RACED = ./actions ./actions/forward ./analysis/diagnosis ./analysis/diagnosis/internal/engine ./cluster ./cluster/credentials \
 	./internal/run ./ui ./ui/term ./watchers ./watchers/collect ./watchers/etcd ./watchers/feed ./watchers/podlogs ./watchers/scan
@@ -29,13 +27,22 @@ SWEEP_PACKAGES = $(shell awk '/^\./ && NF == 1' test/sweeps.txt)
 PACKAGES_WITH_SWEEPS = $(sort $(shell awk '/^\./ && NF > 1 { print $$1 }' test/sweeps.txt))
 SWEEP_TESTS = '^($(shell awk '/^\./ { for (i = 2; i <= NF; i++) print $$i }' test/sweeps.txt | paste -sd '|' -))$$'
 
-# With ONCE=1, `make test` leaves out the packages that `make race` and `make sandbox-suite` run.
-NOT_IN_TEST = $(SWEEP_PACKAGES) $(if $(ONCE),$(RACED) $(SANDBOXED),$(filter-out ./test/cluster,$(SANDBOXED)))
+# With ONCE=1, the steps run each test once and link few packages twice: `make test` leaves out what `make race` and
+# `make sandbox-suite` run, and includes the sweeps of its packages. `make sweeps` then has only those of the raced packages.
+ifdef ONCE
+NOT_IN_TEST = $(RACED) ./test/cluster
+IN_SWEEPS = $(RACED)
+else
+NOT_IN_TEST = $(SWEEP_PACKAGES)
+IN_SWEEPS = %
+SKIP_SWEEPS = -skip $(SWEEP_TESTS)
+endif
 ALL_PACKAGES = $(patsubst fathom/%,./%,$(shell $(GO) list -e ./...))
-# cmd/fathom takes longest, so it starts first.
-UNIT_PACKAGES = ./cmd/fathom $(filter-out ./cmd/fathom $(UNCACHED) $(NOT_IN_TEST),$(ALL_PACKAGES))
+# The packages with sweeps take longest, so they start first.
+SLOW_PACKAGES = ./cmd/fathom $(filter-out ./cmd/fathom,$(SWEEP_PACKAGES) $(PACKAGES_WITH_SWEEPS))
+UNIT_PACKAGES = $(filter-out $(UNCACHED) $(NOT_IN_TEST),$(SLOW_PACKAGES) $(filter-out $(SLOW_PACKAGES),$(ALL_PACKAGES)))
 
-# etcd members elect a new leader when they wait too long for the processor, so no compiler runs beside them.
+# etcd members elect a new leader when they wait too long for the processor, so the targets do not compete for it.
 .NOTPARALLEL:
 
 .PHONY: help
@@ -124,26 +131,26 @@ PACKAGES_AT_ONCE = -p $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 
 .PHONY: test
 test: bin/fathom
-	@$(LARGE_HEAP) $(TEST) $(PACKAGES_AT_ONCE) -skip $(SWEEP_TESTS) $(UNIT_PACKAGES)
-	@$(TEST) -count 1 -skip $(SWEEP_TESTS) $(filter-out $(NOT_IN_TEST),$(UNCACHED))
-	@echo 'Not run: make sweeps, make race and make sandbox-suite. make test-all includes them.'
+	@$(LARGE_HEAP) $(TEST) $(PACKAGES_AT_ONCE) $(SKIP_SWEEPS) $(UNIT_PACKAGES)
+	@$(TEST) -count 1 $(filter-out $(NOT_IN_TEST),$(UNCACHED))
+	@[ -n '$(ONCE)' ] || echo 'Not run: make sweeps, make race and make sandbox-suite. make test-all includes them.'
 
 .PHONY: test-all
-test-all: ONCE = 1
-test-all: test sweeps race sandbox-suite
+test-all:
+	@$(MAKE) test sweeps race sandbox-suite ONCE=1
 
 # The last line repeats the terminal's tests on the paths that macOS and su take.
 .PHONY: sweeps
 sweeps:
-	$(LARGE_HEAP) $(TEST) $(SWEEP_PACKAGES)
-	$(LARGE_HEAP) $(TEST) -run $(SWEEP_TESTS) $(PACKAGES_WITH_SWEEPS)
-	$(TEST) -tags termfallback -skip $(SWEEP_TESTS) ./ui/term
+	@$(if $(ONCE),,$(LARGE_HEAP) $(TEST) $(SWEEP_PACKAGES))
+	@$(LARGE_HEAP) $(TEST) $(PACKAGES_AT_ONCE) -run $(SWEEP_TESTS) $(filter $(IN_SWEEPS),$(PACKAGES_WITH_SWEEPS))
+	@$(TEST) -tags termfallback -skip $(SWEEP_TESTS) ./ui/term
 
 RACE = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(TEST) -race -tags $(NO_PLUGINS)
 
 .PHONY: race
 race:
-	$(RACE) -skip $(SWEEP_TESTS) $(RACED)
+	@$(RACE) $(PACKAGES_AT_ONCE) -skip $(SWEEP_TESTS) $(RACED)
 
 # The proof group race.
 .PHONY: race-all
@@ -151,11 +158,11 @@ race-all: TIMEOUT = 3h
 race-all: bin/fathom
 	$(RACE) -count 1 ./...
 
-# One package after the other, each with two sandboxes. Four on two cores starve etcd, and requests time out.
+# The sandbox's own tests start their test binary and nothing else, so Go's test cache knows when they have to run again.
 .PHONY: sandbox-suite
 sandbox-suite: build bin/etcdctl bin/etcdutl
-	$(LARGE_HEAP) FATHOM_SANDBOX_TEST=1 $(TEST) -count 1 -p 1 -parallel 2 $(SANDBOXED)
-	cd cmd/sandbox && FATHOM_SANDBOX_TEST=1 $(TEST) -count 1 ./...
+	$(LARGE_HEAP) FATHOM_SANDBOX_TEST=1 $(TEST) -count 1 ./test/cluster
+	cd cmd/sandbox && FATHOM_SANDBOX_TEST=1 $(TEST) ./...
 
 # A proof that needs something this machine does not have is skipped, and says what is missing and how to get it.
 .PHONY: proof

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"regexp"
+	"strings"
 	"syscall"
 
 	policyv1 "k8s.io/api/policy/v1"
@@ -95,7 +96,12 @@ var texts = []struct {
 }
 
 // ofStorage identifies what an API server says about a failing etcd. It cannot fill its caches either, which it says with 429.
-var ofStorage = regexp.MustCompile(`\betcdserver: |\betcd failed|storage is \(re\)initializing`)
+// Every failing watch asks this on each tick, so the pattern only sees the few texts that name etcd.
+func ofStorage(text string) bool {
+	return strings.Contains(text, "storage is (re)initializing") || strings.Contains(text, "etcd") && etcdFailure.MatchString(text)
+}
+
+var etcdFailure = regexp.MustCompile(`\betcdserver: |\betcd failed`)
 
 // causeOf examines an HTTP or gRPC error.
 func causeOf(err error) *cause {
@@ -118,7 +124,7 @@ func causeOf(err error) *cause {
 		return causeOther
 	case errors.Is(err, ErrReadOnly):
 		return causeReadOnly
-	case errors.As(err, &answer) && !apierrors.IsResourceExpired(err) && !apierrors.IsGone(err) && ofStorage.MatchString(err.Error()):
+	case errors.As(err, &answer) && !apierrors.IsResourceExpired(err) && !apierrors.IsGone(err) && ofStorage(err.Error()):
 		return causeStorage
 	case isFrom(err, rpctypes.ErrAuthFailed):
 		return causeAccount

@@ -12,7 +12,7 @@ import (
 var (
 	stepsOfScript   = regexp.MustCompile(`set -- (.*)`)
 	stepsOfWorkflow = regexp.MustCompile(`step: \[(.*)\]`)
-	startsSandbox   = regexp.MustCompile(`testcluster\.(Start|Launch\w*|NeedSandbox)\b`)
+	startsSandbox   = regexp.MustCompile(`testcluster\.(Start|Sandbox|NeedSandbox)\b`)
 )
 
 // outsideCI has the build tags that CI does not set, and the packages in which make runs their tests.
@@ -67,7 +67,7 @@ func TestCIRunsEveryTestOnce(t *testing.T) {
 
 		hasSandbox := slices.ContainsFunc(commands, func(c testCommand) bool { return c.withSandbox && c.covers(file) })
 		if startsSandbox.MatchString(file.text) && !hasSandbox {
-			t.Errorf("%s starts a sandbox, so its package must be in the Makefile's SANDBOXED", file.name)
+			t.Errorf("%s starts a sandbox, so it must be in test/cluster", file.name)
 		}
 	}
 }

@@ -84,6 +84,7 @@ func (s *Sandbox) Use(t *testing.T, access Access) *Cluster {
 // BookedControlPlanes calls t.Parallel, and returns the arguments of each control plane that the top-level tests have asked for.
 // Proofs ask for as many as they need, so it skips a run that includes them.
 func BookedControlPlanes(t *testing.T) (args []string) {
+	NeedSandbox(t)
 	if impliedByTag {
 		t.Skip("only CI's control planes are limited")
 	}
