@@ -146,7 +146,7 @@ sweeps:
 	@$(LARGE_HEAP) $(TEST) $(PACKAGES_AT_ONCE) -run $(SWEEP_TESTS) $(filter $(IN_SWEEPS),$(PACKAGES_WITH_SWEEPS))
 	@$(TEST) -tags termfallback -skip $(SWEEP_TESTS) ./ui/term
 
-RACE = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(TEST) -race -tags $(NO_PLUGINS)
+RACE = GOGC=400 CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(TEST) -race -tags $(NO_PLUGINS)
 
 .PHONY: race
 race:
