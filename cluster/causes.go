@@ -98,7 +98,8 @@ var texts = []struct {
 // ofStorage identifies what an API server says about a failing etcd. It cannot fill its caches either, which it says with 429.
 // Every failing watch asks this on each tick, so the pattern only sees the few texts that name etcd.
 func ofStorage(text string) bool {
-	return strings.Contains(text, "storage is (re)initializing") || strings.Contains(text, "etcd") && etcdFailure.MatchString(text)
+	blamesEtcd := strings.Contains(text, "etcd") && etcdFailure.MatchString(text)
+	return blamesEtcd || strings.Contains(text, "storage is (re)initializing")
 }
 
 var etcdFailure = regexp.MustCompile(`\betcdserver: |\betcd failed`)

@@ -74,6 +74,7 @@ func readReport(in io.Reader) (report, error) {
 		name := testName{e.Package, e.Test}
 		hasEnded := e.Action == "pass" || e.Action == "fail"
 		_, hasOwnTurn := waited[name] // a subtest that waits for a sandbox does not count for its parent
+		isListed := hasOwnTurn || !strings.Contains(e.Test, "/")
 
 		switch {
 		case e.Action == "attr" && e.Key == attrSandbox:
@@ -89,7 +90,7 @@ func readReport(in io.Reader) (report, error) {
 		case e.Test == "" && hasEnded:
 			r.tests = append(r.tests, running[e.Package]...)
 			delete(running, e.Package)
-		case hasEnded && (hasOwnTurn || !strings.Contains(e.Test, "/")):
+		case hasEnded && isListed:
 			took := time.Duration(e.Elapsed*float64(time.Second)) - waited[name]
 			running[e.Package] = append(running[e.Package], timing{name, took})
 		}
