@@ -50,6 +50,7 @@ func testWorkloads(t *testing.T, s *sandbox) {
 	must(t, err)
 
 	t.Run("scale", func(t *testing.T) {
+		s.Settle(t, deploy.Namespace)
 		t.Log(r.Previewed("workloads.scale", "1", deploy))
 		o := s.actSettled(t, r, "workloads.scale", "1", deploy)
 		t.Log(o.Message)
@@ -64,6 +65,7 @@ func testWorkloads(t *testing.T, s *sandbox) {
 	})
 	t.Run("restart", func(t *testing.T) {
 		const restartedAt = "kubectl.kubernetes.io/restartedAt"
+		s.Settle(t, deploy.Namespace) // the dry run conflicts with a status that the controller writes meanwhile
 		t.Log(r.Previewed("workloads.restart", "", deploy))
 		o := s.actSettled(t, r, "workloads.restart", "", deploy)
 		t.Log(o.Message)
