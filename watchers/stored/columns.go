@@ -39,7 +39,7 @@ var bindingColumns = []column{word("Role", joined("/", at("roleRef.kind"), at("r
 var builtInColumns = map[string][]column{
 	"configmaps": {number("Data", count("data", "binaryData"))},
 	"secrets":    {word("Type", at("type")), number("Data", count("data"))},
-	"endpoints":  {word("Endpoints", or(endpoints, "<none>"))},
+	"endpoints":  {word("Endpoints", endpoints)},
 	"persistentvolumeclaims": {word("Status", phase), word("Volume", at("spec.volumeName")), word("Capacity", at("status.capacity.storage")),
 		word("Access Modes", accessModes("status")), word("StorageClass", at("spec.storageClassName")), wide("VolumeMode", or(at("spec.volumeMode"), "<unset>"))},
 	"persistentvolumes": {word("Capacity", at("spec.capacity.storage")), word("Access Modes", accessModes("spec")), word("Reclaim Policy", at("spec.persistentVolumeReclaimPolicy")),
@@ -133,9 +133,20 @@ func subjects(kind string) text {
 // endpoints are the first three ready ones.
 func endpoints(o object) string {
 	const most = 3
+	subsets := watchers.ObjectsAt(o.Object, "subsets")
+	if len(subsets) == 0 {
+		return "<none>"
+	}
+
 	var all []string
-	for _, subset := range watchers.ObjectsAt(o.Object, "subsets") {
-		for _, port := range watchers.ObjectsAt(subset, "ports") {
+	for _, subset := range subsets {
+		ports := watchers.ObjectsAt(subset, "ports")
+		if len(ports) == 0 { // a headless Service needs none
+			for _, address := range watchers.ObjectsAt(subset, "addresses") {
+				all = append(all, watchers.TextAt(address, "ip"))
+			}
+		}
+		for _, port := range ports {
 			for _, address := range watchers.ObjectsAt(subset, "addresses") {
 				all = append(all, net.JoinHostPort(watchers.TextAt(address, "ip"), fmt.Sprint(port["port"])))
 			}
