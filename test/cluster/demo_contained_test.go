@@ -49,7 +49,7 @@ var stagedIncidents = []string{"Deployment store/stock", "Deployment store/cart"
 
 // Both demos stay on loopback, and have no fault that was not staged.
 func TestDemoIsContained(t *testing.T) {
-	c := use(t, demo, testcluster.Alone)
+	c := use(t, demo, testcluster.Last)
 	env := c.Env(t)
 
 	if err := checkStaged(tracedFaults(t, env, "--demo"), slices.Concat(stagedFaults, stagedIncidents)); err != nil {

@@ -11,7 +11,7 @@ import (
 
 // The demo has something to see in each of these views, and what they call a fault is in :faults. Only that and :volumes ask how full volumes are.
 func TestDemo(t *testing.T) {
-	c := use(t, demo, testcluster.First)
+	c := use(t, demo, testcluster.Alone)
 	const full, down = `uploads .*The volume is 98% full`, `kustomize-controller .*scaled to 0`
 	for _, x := range [][2]string{
 		{"kubelets", `worker-b2 +differs +readOnlyPort is 10255, not unset; cpuManagerPolicy is none, not static`},

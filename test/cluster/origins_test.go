@@ -47,7 +47,7 @@ var lists = map[string][]string{
 
 // The sample workloads are copied from a real API server to the origin in memory, which has them as etcd does, and no server at all.
 func TestSameOnEveryOrigin(t *testing.T) {
-	c := use(t, demo, testcluster.Last)
+	c := ownLong(t, "--steady", "--members", "1", "--nodes", "8")
 	c.Kubectl(t, "delete", "apiservice", "v1beta1.metrics.k8s.io") // usage is not an object
 	for _, writer := range []string{"controller-manager", "scheduler", "kwok"} {
 		c.Run(t, "kill", writer)

@@ -11,7 +11,7 @@ var (
 	withSample = &testcluster.Sandbox{Args: []string{"--steady"}, Rank: 4, Favoured: true}
 	// The tests of the safety check write much, and add nodes on which the sample's DaemonSets would start pods.
 	empty = &testcluster.Sandbox{Args: emptyArgs, Rank: 3}
-	demo  = &testcluster.Sandbox{Args: []string{"--seed", "demo", "--steady", "--members", "1"}, Rank: 2}
+	demo  = &testcluster.Sandbox{Args: []string{"--seed", "demo", "--steady", "--members", "1"}, Rank: 1}
 	// Its tests plant what would disturb others: random roles, and secrets in every place.
 	withPlants = &testcluster.Sandbox{Args: []string{"--seed", "none", "--nodes", "3", "--members", "1"}, Rank: 2}
 
@@ -23,8 +23,8 @@ var (
 
 var emptyArgs = []string{"--seed", "none", "--nodes", "4", "--members", "1"}
 
-// maxControlPlanes are the four shared ones, and three for scenarios that destroy theirs. Each further one adds about a minute to CI.
-const maxControlPlanes = 7
+// maxControlPlanes are the four shared ones, and four for scenarios that destroy theirs. Each further one adds about a minute to CI.
+const maxControlPlanes = 8
 
 func TestFewControlPlanesStart(t *testing.T) {
 	booked := testcluster.BookedControlPlanes(t)

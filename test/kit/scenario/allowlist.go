@@ -19,7 +19,7 @@ var (
 		regexp.MustCompile(`^/(api|apis)$`),
 		regexp.MustCompile(`^/(api/v1|apis/[a-z0-9.-]+|apis/[a-z0-9.-]+/v[a-z0-9]+)$`),
 		// /api/v1/{resource}[/{name}[/{subresource}]], in a namespace or not.
-		regexp.MustCompile(`^/(api/v1|apis/[a-z0-9.-]+/v[a-z0-9]+)(/namespaces/[a-z0-9-]+)?/[a-z]+(/[a-zA-Z0-9.:-]+(/(status|scale|log))?)?$`),
+		regexp.MustCompile(`^/(api/v1|apis/[a-z0-9.-]+/v[a-z0-9]+)(/namespaces/[a-z0-9-]+)?/[a-z][a-z0-9]*(/[a-zA-Z0-9.:-]+(/(status|scale|log))?)?$`),
 	}
 	readableReviews = map[string]bool{
 		"/apis/authorization.k8s.io/v1/selfsubjectaccessreviews": true,

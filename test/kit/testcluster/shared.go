@@ -35,7 +35,7 @@ var tests = newQueueFromFlags()
 
 func newQueueFromFlags() *queue {
 	q := &queue{}
-	flag.IntVar(&q.general.size, "sandboxes", 3, "how many sandboxes may run at once")
+	flag.IntVar(&q.general.size, "sandboxes", 2, "how many sandboxes may run at once")
 	flag.IntVar(&q.etcdOnly.size, "etcd-sandboxes", 2, "how many more may run if they have only etcd")
 	flag.IntVar(&q.seats, "seats", 4, "how many tests may use a shared sandbox at once")
 	return q
