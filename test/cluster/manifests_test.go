@@ -100,6 +100,10 @@ func testManifestsLikeKubectl(t *testing.T) {
 	}
 	withKubectl := func(file string) error {
 		cmd := c.KubectlCommand("apply", "--server-side", "-n", theirs, "-f", file)
+		if text, _ := os.ReadFile(file); strings.Contains(string(text), "ConfigMapList") {
+			// The items of the API server's own lists have no kind. kubectl 1.38 applies them only without its validation.
+			cmd.Args = append(cmd.Args, "--validate=false")
+		}
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return fmt.Errorf("%w: %s", err, out)
 		}
