@@ -385,7 +385,7 @@ func limitedUser(f *faults) {
 			return err
 		})
 	}()
-	f.see("permission denied", "etcd-1", "etcd-2", "etcd-3")
+	f.see("quorum 3/3", "etcd-1", "etcd-2", "etcd-3") // every user may read the status; TestEtcdStatusDenied has a client that may not
 	f.keys("auth with a limited user")
 	f.command("keys /config")
 	f.see("key19")
