@@ -21,6 +21,7 @@ import (
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/connectivity"
 
 	"fathom/cluster/discover"
 	"fathom/cluster/guard"
@@ -169,6 +170,10 @@ func (e *Etcd) connect(endpoint string, learned bool) (*Member, error) {
 
 const defaultDialTimeout = 2 * time.Second
 
+// lateHandshake is how much longer the process may take to answer a connection. One that waits for the CPU could otherwise
+// never be connected to.
+const lateHandshake = 8 * time.Second
+
 // DialTimeout returns how long a direct connection may take to be established.
 func (e *Etcd) DialTimeout() time.Duration { return cmp.Or(e.settings.DialTimeout, defaultDialTimeout) }
 
@@ -185,7 +190,7 @@ func (e *Etcd) dialOptions() []grpc.DialOption {
 		// Reconnect to a member that comes back within seconds, not after gRPC's default of up to two minutes.
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: 200 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: 2 * time.Second},
-			MinConnectTimeout: e.DialTimeout(),
+			MinConnectTimeout: e.DialTimeout() + lateHandshake,
 		}),
 	}
 }
@@ -199,6 +204,11 @@ var forwardBackoff = grpc.WithConnectParams(grpc.ConnectParams{
 // Client returns a client that talks only to this member. Use a deadline for every call, because a stopped member keeps
 // its connections open.
 func (m *Member) Client() *clientv3.Client { return m.client }
+
+// IsConnected reports whether the connection is open. That to a paused process is.
+func (m *Member) IsConnected() bool {
+	return m.client.ActiveConnection().GetState() == connectivity.Ready
+}
 
 // Maintenance returns a client that uses the member's existing connection. clientv3's own Status, HashKV and Defragment
 // open a new one for every call (client/v3/maintenance.go).

@@ -104,7 +104,7 @@ func (e *Etcd) newPlain() *http.Transport {
 	return &http.Transport{
 		TLSClientConfig:        e.tls.Clone(), // nil stays nil
 		DialContext:            e.opt.dialer(e.DialTimeout()),
-		TLSHandshakeTimeout:    e.DialTimeout(),
+		TLSHandshakeTimeout:    e.DialTimeout() + lateHandshake,
 		MaxIdleConnsPerHost:    1,
 		IdleConnTimeout:        30 * time.Second,
 		MaxResponseHeaderBytes: 64 << 10,

@@ -16,6 +16,7 @@ const (
 	Unstarted         = "unstarted-member"
 	Restarts          = "restarts"
 	Hung              = "hung"
+	NotAnswering      = "not-answering" // and the evidence does not say why
 	Starved           = "starved"
 	StalledDisk       = "stalled-disk"
 	SlowDisk          = "slow-disk"
@@ -51,6 +52,8 @@ const (
 	Certificate  = "certificate"
 	StatusDenied = "status-denied"
 
+	FathomStarved = "fathom-starved"
+
 	NearQuota  = "near-quota"
 	Growth     = "growth"
 	Fragmented = "fragmented"
@@ -68,10 +71,11 @@ const (
 type trait uint8
 
 const (
-	outage   trait = 1 << iota // the member serves no correct data
-	disturbs                   // it explains a member's symptoms, and elections
-	symptom                    // of a cause that disturbs
-	harmless                   // the member itself stays healthy
+	outage     trait = 1 << iota // the member serves no correct data
+	disturbs                     // it explains a member's symptoms, and elections
+	symptom                      // of a cause that disturbs
+	harmless                     // the member itself stays healthy
+	fluctuates                   // its evidence is a measurement that may cross its limit back and forth
 )
 
 // cause has what is the same in all findings with a cause.
@@ -113,19 +117,20 @@ var causes = []cause{
 	{PeerURL, disturbs, "Peers cannot connect to the member. It may work over its own connections for now, but it cannot receive a snapshot.",
 		docs + "op-guide/runtime-configuration/"},
 	{Restarts, disturbs, "The member is unavailable during each restart, and each restart of a leader causes an election.", docs + "op-guide/failures/"},
-	{Starved, disturbs, "A member that waits for CPU or memory misses heartbeats, which looks like a slow network and a slow disk.", docs + "op-guide/hardware/"},
+	{Starved, disturbs | fluctuates, "A member that waits for CPU or memory misses heartbeats, which looks like a slow network and a slow disk.", docs + "op-guide/hardware/"},
 	{Unreachable, outage | disturbs, "The member does not count towards the quorum. It catches up by itself when it rejoins with its data.",
 		docs + "op-guide/failures/"},
 	{Hung, outage | disturbs, "The member does not count towards the quorum, and its clients wait until they time out.", docs + "op-guide/failures/"},
 	{Partitioned, outage | disturbs, "The member does not count towards the quorum. It fails all requests except serializable reads, which are stale.",
 		docs + "op-guide/failures/"},
 	{StalledDisk, outage | disturbs, "A member that cannot sync its WAL takes no part in Raft, although it may still answer with its old state.", issues + "15247"},
-	{SlowDisk, disturbs, "A member syncs its WAL before it acknowledges an entry. A slow leader delays every write, and may miss heartbeats.", mixin},
-	{SlowNetwork, disturbs, "A write needs a round trip to a majority. Round trips above the heartbeat interval (100 ms by default) cause elections.",
+	{SlowDisk, disturbs | fluctuates, "A member syncs its WAL before it acknowledges an entry. A slow leader delays every write, and may miss heartbeats.", mixin},
+	{SlowNetwork, disturbs | fluctuates, "A write needs a round trip to a majority. Round trips above the heartbeat interval (100 ms by default) cause elections.",
 		docs + "tuning/#time-parameters"},
 	{CutLink, disturbs, "Two members that cannot reach each other cannot form a quorum, and neither can follow the other.", docs + "op-guide/failures/"},
 	{ManyWatchers, disturbs, "Each watcher costs memory, and CPU for each event. An API server needs a few hundred.", docs + "learning/api/#watch-api"},
 
+	{NotAnswering, symptom, "The member may be slow, starting or stuck. Clients that use its endpoint wait as fathom does.", docs + "op-guide/failures/"},
 	{StaleTerm, outage | symptom, "The member has not noticed the last election. Its serializable reads are stale, and all other requests hang.", raftPaper},
 	{NoLeader, outage | symptom, "The member does not count towards the quorum. It fails all requests except serializable reads, which are stale.",
 		docs + "op-guide/failures/"},
@@ -133,11 +138,11 @@ var causes = []cause{
 		docs + "faq/#what-does-the-etcd-warning-apply-entries-took-too-long-mean"},
 	{ReadsFail, outage | symptom, "The member's clients hang, although /health may still pass.", issues + "22214"},
 	{Elections, symptom, "No write succeeds during an election, and controllers that cannot renew their leases restart.", mixin},
-	{SlowRequests, symptom, "Requests to the API server take at least as long.", mixin},
-	{FailedProposals, symptom, "Writes fail if the leader changes while they wait, or if they time out.", mixin},
-	{FailedRequests, symptom, "Clients get errors that they did not cause.", mixin},
+	{SlowRequests, symptom | fluctuates, "Requests to the API server take at least as long.", mixin},
+	{FailedProposals, symptom | fluctuates, "Writes fail if the leader changes while they wait, or if they time out.", mixin},
+	{FailedRequests, symptom | fluctuates, "Clients get errors that they did not cause.", mixin},
 	{WatchSilent, symptom, "Clients that watch this member, such as an API server, are not receiving updates.", docs + "learning/api/#watch-api"},
-	{WatchLate, symptom, "Clients that watch this member act on stale data.", docs + "learning/api/#watch-api"},
+	{WatchLate, symptom | fluctuates, "Clients that watch this member act on stale data.", docs + "learning/api/#watch-api"},
 	{Disconnects, symptom, "The member does not count towards the quorum until it has reconnected. If it is the leader, there may be an election.",
 		docs + "op-guide/failures/"},
 
@@ -152,6 +157,7 @@ var causes = []cause{
 	{Compaction, 0, "Without compaction, every revision is kept and the database grows to its quota.", "https://github.com/kubernetes/kubernetes/issues/94029"},
 	{Fragmented, harmless, "etcd reuses free pages, but the file does not shrink, and its full size counts against the quota.",
 		docs + "op-guide/maintenance/#defragmentation"},
+	{FathomStarved, harmless | fluctuates, "The latencies that fathom shows include its own delay, and its verdicts take longer.", docs + "op-guide/hardware/"},
 	{LearnerReady, harmless, "A learner does not vote. An interrupted node join can leave one unpromoted.", docs + "learning/design-learner/"},
 	{StaleEndpoint, harmless, "Clients keep trying an endpoint that will not answer again.", docs + "op-guide/runtime-configuration/"},
 	{OneHost, harmless, "If the host fails, all of its members fail at once.", docs + "faq/"},

@@ -48,8 +48,9 @@ func (j *judge) findHashMismatch() {
 	f.Since, f.Step = j.Mismatch.At, toConsistency
 	f.advises("Save a snapshot of every member. Compare keys to find the member with the correct data, then replace the others.")
 
-	if j.Mismatch.IsMinority {
-		f.advises("Save a snapshot from a member in the majority. Then remove " + listNames(differing) + ", wipe its data, add it as a learner and promote it.")
+	if j.Mismatch.IsMinority && len(differing) == 1 {
+		f.advises("Save a snapshot from a member in the majority.")
+		f.mayRemove("Then remove " + listNames(differing) + ", wipe its data, add it as a learner and promote it.")
 	}
 }
 
@@ -83,7 +84,7 @@ func (j *judge) findDivergence() {
 
 		c, isSettled := settledDifference(pair)
 		switch {
-		case !isSettled && c.Difference != 0 && len(pair.Comparisons) < 2*equalSamples && a.Reachable && b.Reachable && j.now.Sub(c.At) < stallTime:
+		case !isSettled && c.Difference != 0 && len(pair.Comparisons) < 2*equalSamples && a.Reachable && b.Reachable && j.now.Sub(c.At) < j.stallTime():
 			j.await("the revisions of " + listNames([]*Member{a, b}))
 		case !isSettled:
 		case c.Difference == 0:
@@ -165,7 +166,7 @@ func (j *judge) addAlarm(kind pb.AlarmType) *Finding {
 	switch kind {
 	case pb.AlarmType_NOSPACE:
 		f.says("alarm NOSPACE", "alarm NOSPACE: etcd rejects writes")
-		f.advises("Compact, defragment each member, then disarm the alarm, in that order.").Step = Step{Action: RecoverNoSpace}
+		j.adviseOnNoSpace(f)
 		f.Meaning += " Reads and deletions still work, but the API server's compaction does not."
 	case pb.AlarmType_CORRUPT:
 		f.says("alarm CORRUPT", "alarm CORRUPT: member data is inconsistent, and etcd rejects writes")

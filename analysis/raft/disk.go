@@ -55,9 +55,17 @@ func (j *judge) findSlowDisk(m *Member) {
 		severity = finding.Critical
 	}
 
+	var ofPeers []time.Duration
+	for _, peer := range j.respondingPeers(m) {
+		if theirs := j.metrics(peer); theirs != nil {
+			ofPeers = append(ofPeers, theirs.Fsync.Mean)
+		}
+	}
+
 	f := j.add(SlowDisk, severity, m).says("slow disk: "+measured, m.GetName()+"'s disk is slow: "+measured)
 	f.shows(fmt.Sprintf("p99 over the last %s: WAL fsync %s, backend commit %s", figure.Age(metrics.Over), figure.RTT(fsync), figure.RTT(commit)))
 	f.advises("Check for other I/O on " + m.GetName() + "'s disk, and give etcd a dedicated SSD.")
+	f.isCommon = j.isFromLoad(metrics.Fsync.Mean, median(ofPeers))
 }
 
 func (j *judge) isDefragmenting(m *Member) bool {
@@ -66,17 +74,17 @@ func (j *judge) isDefragmenting(m *Member) bool {
 }
 
 // findStandstill finds a member that answers and names a leader, but applies nothing. Raft's loop waits for each sync of
-// the WAL, so it cannot even time out. A member that is only cut off notices that, and names no leader.
+// the WAL, so it cannot even time out. One that is cut off does the same until its election timeout, and a learner for ever.
 func (j *judge) findStandstill(m *Member) {
 	if !m.Reachable || !j.isOurs(m) || m.LeaderID == 0 || j.isDefragmenting(m) || j.isReceivingSnapshot(m) {
 		return
 	}
 
-	withLeader := etcd.Span(m.Lately(func(s etcd.Sample) bool { return s.OK && s.Leader != 0 }))
-	stuck := min(withLeader, max(m.StuckFor(), j.blocksWritesFor(m)))
+	withLeader := m.AnsweredFor(func(s etcd.Sample) bool { return s.Leader != 0 })
+	stuck := min(withLeader, max(j.fallsBehindFor(m), j.blocksWritesFor(m)))
 
 	switch {
-	case stuck >= stallTime:
+	case stuck >= j.stallTime():
 		j.addStalledDisk(m, stuck, fmt.Sprintf("its applied index stays at %d, %s behind", m.AppliedIndex, countEntries(m.Lag)))
 	case stuck > 0 && stuck == withLeader, stuck > time.Second:
 		j.await("whether " + m.GetName() + " applies entries")
@@ -85,23 +93,43 @@ func (j *judge) findStandstill(m *Member) {
 	j.findStaleTerm(m)
 }
 
-// blocksWritesFor is for a leader that nobody can replace, so that no other member gets ahead of it.
-func (j *judge) blocksWritesFor(m *Member) time.Duration {
-	if m.LeaderID != m.MemberID || j.Quorum.Has {
+// fallsBehindFor returns how long a member has applied nothing while others have, unless its network explains that.
+func (j *judge) fallsBehindFor(m *Member) time.Duration {
+	mayBeCutOff := m.IsLearner && j.metrics(m) == nil
+	if mayBeCutOff || !j.hearsLeader(m) || j.losesPackets(m) {
 		return 0
 	}
 
-	// A leader without a majority would have stepped down by now.
-	return min(j.readsFailFor(m), etcd.Span(m.Lately(func(s etcd.Sample) bool { return s.Applied == m.AppliedIndex })))
+	return m.StuckFor()
+}
+
+// blocksWritesFor is for a leader that nobody can replace, so that no other member gets ahead of it. A sound leader without
+// followers stands still too, so one that is connected must have missed its heartbeats.
+func (j *judge) blocksWritesFor(m *Member) time.Duration {
+	if m.LeaderID != m.MemberID || j.Quorum.Has || !j.canTrustTimeouts(m) {
+		return 0
+	}
+
+	missesHeartbeats := func(peer *Member) bool {
+		metrics := j.metrics(peer)
+		hearsNothing := metrics != nil && metrics.Silence[m.MemberID] >= silentLink
+		return j.Link(m.ID(), peer.ID()).State == LinkUp && (hearsNothing || peer.LeaderID == 0)
+	}
+	if len(j.voters()) > 1 && !slices.ContainsFunc(j.respondingPeers(m), missesHeartbeats) {
+		return 0
+	}
+
+	return min(j.readsFailFor(m), m.AnsweredFor(func(s etcd.Sample) bool { return s.Applied == m.AppliedIndex }))
 }
 
 func (j *judge) addStalledDisk(m *Member, stuck time.Duration, evidence string) {
 	name := m.GetName()
 	f := j.add(StalledDisk, finding.Warning, m).says("disk hangs", fmt.Sprintf("%s's disk hangs: the member has applied nothing for %s", name, figure.Age(stuck)))
 	f.shows(evidence).Since = j.now.Add(-stuck)
-	f.advises("Check " + name + "'s disk (dmesg, iostat), and restart the member once it responds. If the disk is sound, check the MTU between the members.")
+	f.advises("Check " + name + "'s disk (dmesg, iostat). If the disk is sound, check the MTU between the members.")
+	f.mayRestart("Restart the member if it does not catch up once the disk responds.")
 
-	if metrics := j.metrics(m); metrics != nil && metrics.Over > 0 && j.now.Sub(metrics.Fsync.LatestAt) > stallTime/2 {
+	if metrics := j.metrics(m); metrics != nil && metrics.Over > 0 && j.now.Sub(metrics.Fsync.LatestAt) > leastStall/2 {
 		f.shows("no WAL fsync has completed lately")
 	}
 }
@@ -117,5 +145,5 @@ func (j *judge) findStaleTerm(m *Member) {
 	j.add(StaleTerm, finding.Warning, m).
 		says(fmt.Sprintf("stuck in term %d", m.Term),
 			fmt.Sprintf("%s is stuck in term %d and takes %s for the leader, while %s leads term %d", m.GetName(), m.Term, j.nameOf(m.LeaderID), q.LeaderName, q.Term)).
-		advises("Check " + m.GetName() + "'s disk and log, then restart the member.")
+		advises("Check " + m.GetName() + "'s disk and log, and its connection to " + q.LeaderName + ".")
 }

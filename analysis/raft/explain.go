@@ -3,6 +3,7 @@ package raft
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
@@ -12,7 +13,10 @@ import (
 
 // linkCauses moves every finding that another one explains below it.
 func (j *judge) linkCauses() {
-	slices.SortStableFunc(j.found, func(a, b *Finding) int { return cmp.Compare(a.rank(), b.rank()) })
+	// What all members share explains only what no member's own fault does.
+	slices.SortStableFunc(j.found, func(a, b *Finding) int {
+		return cmp.Or(compareBools(a.isShared(), b.isShared()), cmp.Compare(a.rank(), b.rank()))
+	})
 
 	for _, cause := range slices.Clone(j.found) {
 		if slices.Contains(j.found, cause) {
@@ -38,6 +42,10 @@ func (j *judge) explains(cause, effect *Finding) bool {
 	touches := slices.ContainsFunc(effect.Members, shared)
 
 	switch {
+	case cause.isCommon, effect.isShared():
+		return false
+	case cause.isShared():
+		return effect.isCommon || j.isCommonSymptom(effect)
 	case cause.Cause == HashMismatch:
 		return effect.Cause == Diverged && touches
 	case cause.Cause == Alarm:
@@ -65,9 +73,25 @@ func (j *judge) explains(cause, effect *Finding) bool {
 		return false
 	case cause.Cause == SlowNetwork && len(cause.Members) > 1, cause.Cause == CutLink:
 		return false
+	case cause.Cause == Starved && effect.is(outage): // these have evidence that a wait for the CPU does not give
+		return false
 	}
 
 	return touches && effect.is(disturbs) && effect.Cause != ManyWatchers
+}
+
+// isCommonSymptom reports whether what slows all members accounts for a symptom. A member that does not serve stands out.
+func (j *judge) isCommonSymptom(f *Finding) bool {
+	// Elections take pauses of a second at least, which a lighter load does not make.
+	const heavyLoad = 250 * time.Millisecond
+
+	switch f.Cause {
+	case Elections:
+		return j.load == 0 || j.load >= heavyLoad
+	case NotAnswering, Disconnects:
+		return false
+	}
+	return f.is(symptom) && !f.is(outage)
 }
 
 func (f Finding) isFailedWork() bool { return f.Cause == FailedRequests || f.Cause == FailedProposals }
@@ -121,47 +145,5 @@ func (f Finding) isOwnOutage(effect Finding) bool {
 
 // IsOutage reports whether a finding says that the cluster or a member does not serve, or serves wrong data.
 func (f Finding) IsOutage() bool {
-	return f.isOutage() || f.Cause == Alarm || f.Cause == ClientUnreachable || slices.ContainsFunc(f.Effects, Finding.isOutage)
-}
-
-// advise replaces a finding's next step by a less drastic or more urgent one that fathom can take.
-func (j *judge) advise(f *Finding) {
-	pausesAll := f.Step.Action == DefragmentAll || f.Step.Action == RecoverNoSpace
-	if blockers := j.membersWhere(func(m *Member) bool { return !m.Dependable && !m.Stranger }); pausesAll && len(blockers) > 0 {
-		f.Next += " fathom can do that once every member is healthy, but " + blockers[0].GetName() + " " + blockers[0].WhyNot + "."
-		f.Step = Step{}
-	}
-
-	leader := j.MemberByID(j.Quorum.Leader)
-	if leader == nil {
-		return
-	}
-
-	hasWrongData := f.Cause == HashMismatch && j.Mismatch.IsMinority
-	slowsWrites := f.is(disturbs) && f.Cause != ManyWatchers
-	hinders := hasWrongData || slowsWrites
-	hindersLeader := hinders && f.concerns(leader)
-	if successor := j.Successor(); hindersLeader && successor != nil && !f.concerns(successor) && leader.Reachable {
-		f.Next = "Move the leadership to " + successor.GetName() + " first. " + f.Next
-		f.Step = Step{Action: MoveLeader, Member: successor.ID()}
-		return
-	}
-
-	isRemovable := f.Cause == MachineGone || hasWrongData
-	if isRemovable && len(f.Members) == 1 && j.SurvivesRemovalOf(j.Member(f.Members[0])) {
-		f.Step = Step{Action: Remove, Member: f.Members[0]}
-	}
-}
-
-// Successor returns the best voter to take over from the leader: a dependable one that nothing disturbs and that reaches
-// all others. It returns nil if there is none.
-func (r *Report) Successor() *Member {
-	candidates := slices.DeleteFunc(r.Dependable(), func(m *Member) bool {
-		return m.MemberID == r.Quorum.Leader || m.isDisturbed || !r.reachesAll(m, r.Dependable())
-	})
-	if len(candidates) == 0 {
-		return nil
-	}
-
-	return candidates[0]
+	return f.isOutage() || f.Cause == Alarm || f.Cause == ClientUnreachable || f.Cause == NotAnswering || slices.ContainsFunc(f.Effects, Finding.isOutage)
 }

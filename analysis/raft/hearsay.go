@@ -24,7 +24,7 @@ func (j *judge) hearsay(m *Member) Hearsay {
 	var states []LinkState
 	for _, peer := range j.membersWhere(func(peer *Member) bool { return peer != m && peer.answers() }) {
 		isLeaderless := peer.Reachable && peer.LeaderID == 0
-		hasMissedQuorum := j.Quorum.Has && j.readsFailFor(peer) >= electionTime
+		hasMissedQuorum := j.Quorum.Has && j.readsFailFor(peer) >= j.readPatience()
 		mayBeCutOffItself := isLeaderless && (hasMissedQuorum || j.cannotBeSeen(m))
 		if !mayBeCutOffItself {
 			states = append(states, j.reportedLink(peer, m))

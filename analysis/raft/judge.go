@@ -17,6 +17,7 @@ type judge struct {
 	*Report
 	now   time.Time
 	found []*Finding
+	load  time.Duration // how late all members answer, or 0; see [judge.measureLoad]
 	// unmeasured are the ends of the links that may be slow, and have no round trip yet.
 	unmeasured [][2]*Member
 }
@@ -36,6 +37,7 @@ func Judge(facts Facts) *Report {
 		return j.Report
 	}
 
+	j.measureLoad()
 	j.judgeLinks()
 	j.judgeQuorum()
 
@@ -56,7 +58,10 @@ func Judge(facts Facts) *Report {
 	j.findWatchFaults()
 	j.findSpaceFaults()
 	j.findConfigurationFaults()
+	j.findOwnStarvation()
+	j.findLoad()
 
+	j.keepEarlier()
 	j.linkCauses()
 	j.awaitRoundTrips()
 	j.awaitLastingSlowness()
@@ -120,7 +125,7 @@ func (f *Finding) shows(evidence ...string) *Finding {
 	return f
 }
 
-func (f *Finding) concerns(m *Member) bool { return slices.Contains(f.Members, m.ID()) }
+func (f Finding) concerns(m *Member) bool { return slices.Contains(f.Members, m.ID()) }
 
 // has reports whether a finding on a member with a cause was recorded, perhaps as an effect.
 func (j *judge) has(m *Member, cause string) bool {

@@ -187,7 +187,7 @@ var scenarios = []scenario{
 	}, "linearizable-reads etcd-1"},
 	{"not joined", 4, func(c *testraft.Cluster) {
 		c.Disconnect(4)
-		*c.Member(4) = etcd.MemberRow{MemberID: 4, Role: etcd.Unstarted, Polled: true}
+		*c.Member(4) = etcd.MemberRow{MemberID: 4, Role: etcd.Unstarted, Polled: true, PeerURLs: c.Member(4).PeerURLs}
 	}, "unstarted-member 4"},
 
 	{"behind a firewall", 3, func(c *testraft.Cluster) { c.OutOfReach(2).OutOfReach(3) }, ""},
@@ -250,6 +250,7 @@ var scenarios = []scenario{
 	{"mute for the first seconds, but heard by its peers", 3, func(c *testraft.Cluster) {
 		m := neverAnswered(c, 3).Member(3)
 		m.Pulses = m.Pulses[len(m.Pulses)-3:]
+		m.Serializable.FailingSince = now.Add(-3 * time.Second)
 	}, ""},
 	{"loses packets, and has never answered", 3, func(c *testraft.Cluster) {
 		neverAnswered(c, 3).Pulses(3, greeting(time.Second, time.Millisecond), greeting(0, 200*time.Millisecond))

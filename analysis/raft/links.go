@@ -120,6 +120,11 @@ func (j *judge) hearsNothing(listener, peer *Member) bool {
 		return true
 	}
 
+	isLeftBehind := peer.MemberID == j.Leader.ID && peer.Reachable && listener.StuckFor() >= silentLink
+	if isLeftBehind && silence[peer.MemberID] >= silentLink { // with a disk that hangs, it would still receive
+		return true
+	}
+
 	leading := etcd.Span(listener.Lately(func(s etcd.Sample) bool { return s.OK && s.Leader == listener.MemberID }))
 	ledThroughout := leading >= j.now.Sub(listener.Metrics.At)+silentLink || leading == etcd.Span(listener.History)
 	mayHang := peer.Reachable && peer.LeaderID != 0
@@ -204,7 +209,7 @@ func (j *judge) isLeftOver(measured etcd.Latency, from, to *Member) bool {
 	hasRisen := measured.CountSinceStart > probers && measured.Latest >= measured.MeanSinceStart
 
 	switch {
-	case hasReturned(from), hasReturned(to), wasPaused(from), wasPaused(to), j.outrunsLink(from), j.outrunsLink(to):
+	case hasReturned(from), hasReturned(to), j.wasPaused(from), j.wasPaused(to), j.outrunsLink(from), j.outrunsLink(to):
 		return true
 	case isYoung(from):
 		return !hasRisen
@@ -227,8 +232,8 @@ func (j *judge) outrunsLink(m *Member) bool {
 }
 
 // wasPaused reports whether a member has missed a poll in the last two minutes, although its network seems sound.
-func wasPaused(m *Member) bool {
-	return slices.ContainsFunc(m.History, func(s etcd.Sample) bool { return s.Failure == etcd.TimedOut }) && !hasBadPath(m)
+func (j *judge) wasPaused(m *Member) bool {
+	return slices.ContainsFunc(m.History, func(s etcd.Sample) bool { return s.Failure == etcd.TimedOut }) && !j.hasBadPath(m)
 }
 
 // hasReturned reports whether a member was paused or cut off in the last two minutes.

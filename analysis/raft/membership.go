@@ -152,25 +152,74 @@ func (j *judge) findSharedHosts() {
 	}
 }
 
-// findWrongPeerURL finds a running member that does not listen where the member list says. Another member's peer URL must be
-// open from here, or a firewall could be refusing fathom alone.
+// findWrongPeerURL finds a running member that does not listen where the member list says.
 func (j *judge) findWrongPeerURL(m *Member) {
+	isOnlyLocal := slices.ContainsFunc(m.PeerURLs, isLoopback) && !isLoopback(m.Endpoint)
+	if !m.Reachable || isOnlyLocal || len(m.PeerURLs) == 0 {
+		return
+	}
+
+	name, address := m.GetName(), m.PeerURLs[0]
+	isClosed := func(c etcd.Certificate) bool { return c.IsClosed }
+	isSilent := func(c etcd.Certificate) bool { return c.IsUnreachable }
+
+	var f *Finding
+	switch {
+	case j.failsAtPeerURL(m, isClosed):
+		f = j.add(PeerURL, finding.Warning, m).says("nothing listens at its peer URL "+address, name+" is running, but nothing listens at its peer URL "+address)
+		f.advises("Change the member's peer URL in :members to the one in its --listen-peer-urls, or correct that flag.")
+	case j.hasMoved(m) && (j.failsAtPeerURL(m, isSilent) || j.isCutOff(m)):
+		f = j.add(PeerURL, finding.Warning, m).
+			says("peer URL "+address+" is an old address", fmt.Sprintf("%s serves clients at %s, but its peer URL %s does not answer", name, m.ClientURLs[0], address))
+		f.shows("its peer URL and its client URL have different hosts, unlike another member's")
+		f.advises("Change the member's peer URL in :members to the one in its --initial-advertise-peer-urls.")
+	default:
+		return
+	}
+
+	if j.Quorum.Has {
+		f.Step = Step{Action: UpdatePeers, Member: m.ID()}
+	} else {
+		f.advises("Make the member listen at " + address + " again. The peer URL cannot be changed without a quorum.")
+	}
+}
+
+// failsAtPeerURL requires another member's peer URL to be open from here, or a firewall could be refusing fathom alone.
+func (j *judge) failsAtPeerURL(m *Member, fails func(etcd.Certificate) bool) bool {
 	peerURLs := func(m *Member) []etcd.Certificate {
 		return slices.DeleteFunc(slices.Clone(m.Certs), func(c etcd.Certificate) bool { return !isPeerCertificate(c) })
 	}
-	isClosed := func(c etcd.Certificate) bool { return c.IsClosed }
 	isOpen := func(peer *Member) bool {
 		return slices.ContainsFunc(peerURLs(peer), func(c etcd.Certificate) bool { return !c.IsClosed && !c.SeenAt.IsZero() })
 	}
 
 	own := peerURLs(m)
-	wasRunning := m.Reachable && m.CertsAt.After(runningSince(m))
-	isOnlyLocal := slices.ContainsFunc(m.PeerURLs, isLoopback) && !isLoopback(m.Endpoint)
-	if !wasRunning || isOnlyLocal || len(own) == 0 || !all(own, isClosed) || !slices.ContainsFunc(j.respondingPeers(m), isOpen) {
-		return
+	wasRunning := m.CertsAt.After(runningSince(m))
+	return wasRunning && len(own) > 0 && all(own, fails) && slices.ContainsFunc(j.respondingPeers(m), isOpen)
+}
+
+// isCutOff is for peer URLs that fathom cannot try. The peers cannot dial such a member, although it can dial them.
+func (j *judge) isCutOff(m *Member) bool {
+	links := j.linksOf(m)
+	return len(links) > 0 && all(links, isCut)
+}
+
+// hasMoved reports whether a member, unlike another, has different hosts for clients and peers. A member publishes its client URLs at
+// each start, but its peer URLs only change on request.
+func (j *judge) hasMoved(m *Member) bool {
+	hostOf := func(address string) string {
+		u, err := url.Parse(address)
+		if err != nil {
+			return address
+		}
+		return strings.ToLower(u.Hostname())
+	}
+	hasOneHost := func(m *Member) bool {
+		return slices.ContainsFunc(m.PeerURLs, func(peer string) bool {
+			return slices.ContainsFunc(m.ClientURLs, func(client string) bool { return hostOf(client) == hostOf(peer) })
+		})
 	}
 
-	address := own[0].URL
-	j.add(PeerURL, finding.Warning, m).says("nothing listens at its peer URL "+address, m.GetName()+" is running, but nothing listens at its peer URL "+address).
-		advises("Change the member's peer URL in :members to the one in its --listen-peer-urls, or correct that flag.")
+	peers := j.respondingPeers(m)
+	return len(m.ClientURLs) > 0 && !hasOneHost(m) && slices.ContainsFunc(peers, hasOneHost)
 }

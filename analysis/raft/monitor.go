@@ -142,7 +142,7 @@ func (m *Monitor) keepJudging(ctx context.Context) {
 }
 
 func (m *Monitor) judge(s *etcd.Snapshot) *Report {
-	facts := Facts{Snapshot: s, Elsewhere: m.cluster.Recognition().Elsewhere()}
+	facts := Facts{Snapshot: s, Elsewhere: m.cluster.Recognition().Elsewhere(), Earlier: m.Report().Sightings}
 	if m.checker != nil {
 		live := m.checker.Live()
 		facts.Mismatch = m.checker.Mismatch()

@@ -27,7 +27,8 @@ func (j *judge) findNetworkFaults() {
 	takesPart := func(m *Member) bool { return m.Reachable && j.isOurs(m) }
 	between := slices.DeleteFunc(slices.Clone(j.Links), func(l Link) bool { return !takesPart(j.Member(l.A)) || !takesPart(j.Member(l.B)) })
 	worst := worstRoundTrip(between)
-	if len(between) > 1 && worst >= SlowRoundTrip && all(between, func(l Link) bool { return l.isComparableTo(worst) }) {
+	areAllSlow := len(between) > 1 && worst >= SlowRoundTrip && all(between, func(l Link) bool { return l.isComparableTo(worst) })
+	if areAllSlow && j.load == 0 {
 		j.findAllLinksSlow(between)
 		return
 	}
@@ -43,7 +44,7 @@ func (j *judge) findNetworkFaults() {
 	slices.SortStableFunc(between, func(a, b Link) int { return cmp.Compare(b.RTT, a.RTT) })
 	for _, link := range slices.Concat(between, j.cutLinksOutOfReach()) {
 		if !slices.Contains(blamed, link.A) && !slices.Contains(blamed, link.B) {
-			j.findLinkFault(link)
+			j.findLinkFault(link, usualRoundTrip(between, link))
 		}
 	}
 }
@@ -71,6 +72,18 @@ func worstRoundTrip(links []Link) (worst time.Duration) {
 	}
 
 	return worst
+}
+
+// usualRoundTrip returns the median of the links, without some.
+func usualRoundTrip(links []Link, without ...Link) time.Duration {
+	var times []time.Duration
+	for _, l := range links {
+		if l.RTT > 0 && !slices.Contains(without, l) {
+			times = append(times, l.RTT)
+		}
+	}
+
+	return median(times)
 }
 
 // isComparableTo allows for links being measured at different times while their round trips rise.
@@ -108,17 +121,17 @@ func (j *judge) findSlowMemberNetwork(m *Member, between []Link) bool {
 
 	hasBadLink := slices.ContainsFunc(links, j.isSuspect)
 	sharesAll := len(links) > 1 && all(links, isSlow) && !slices.ContainsFunc(between, isSlowElsewhere)
-	troubled := troubledConnections(m)
+	troubled := j.troubledConnections(m)
 	hasSymptom := hasBadLink || slices.ContainsFunc(links, isCut) || j.readsWaitForLeader(m) || m.Linearizable.Err != ""
 
 	byLinks := hasBadLink && sharesAll
-	byPulses := hasSymptom && hasBadPath(m) && j.othersAreQuick(m)
+	byPulses := hasSymptom && j.hasBadPath(m) && j.othersAreQuick(m)
 	if !byLinks && !byPulses && !j.losesPackets(m) {
 		return false
 	}
 
 	// A starved process has slow links too.
-	mayBeStarved := slices.ContainsFunc(m.Pulses, isLateGreeting) && !hasBadPath(m) && !j.has(m, Starved)
+	mayBeStarved := slices.ContainsFunc(m.Pulses, j.isLateGreeting) && !j.hasBadPath(m) && !j.has(m, Starved)
 	if mayBeStarved && j.isNewlySeen(m) {
 		j.await("why " + m.GetName() + " answers slowly")
 	}
@@ -137,6 +150,7 @@ func (j *judge) findSlowMemberNetwork(m *Member, between []Link) bool {
 		f.shows(fmt.Sprintf("%d of fathom's last %d connections to it were slow or lost", troubled, len(m.Pulses)))
 	}
 
+	f.isCommon = !byPulses && !j.losesPackets(m) && j.isFromLoad(worst, usualRoundTrip(between, links...))
 	f.advises("Check the network interface of " + m.GetName() + "'s machine for drops and saturation.")
 	return true
 }
@@ -145,7 +159,7 @@ func (j *judge) describeRoundTrip(l Link) string {
 	return fmt.Sprintf("round trip between %s and %s: %s", j.Member(l.A).GetName(), j.Member(l.B).GetName(), figure.RTT(l.RTT))
 }
 
-func (j *judge) findLinkFault(l Link) {
+func (j *judge) findLinkFault(l Link, usual time.Duration) {
 	a, b := j.Member(l.A), j.Member(l.B)
 	ends := listNames([]*Member{a, b})
 
@@ -159,7 +173,7 @@ func (j *judge) findLinkFault(l Link) {
 	case j.isSuspect(l):
 		j.add(SlowNetwork, finding.Warning, a, b).
 			says("slow link: "+figure.RTT(l.RTT), "the link between "+ends+" is slow: a round trip takes "+figure.RTT(l.RTT)).
-			shows(j.describeRoundTrip(l)).advises("Check the route between the two machines for latency and packet loss.")
+			shows(j.describeRoundTrip(l)).advises("Check the route between the two machines for latency and packet loss.").isCommon = j.isFromLoad(l.RTT, usual)
 	}
 }
 
@@ -169,9 +183,9 @@ func (j *judge) findAllLinksSlow(links []Link) {
 	shareHost := all(responding, func(m *Member) bool { return slices.ContainsFunc(m.PeerURLs, isLoopback) })
 
 	var f *Finding
-	if shareHost || all(responding, isSlowToGreet) {
+	if shareHost || all(responding, j.isSlowToGreet) {
 		f = j.add(Starved, finding.Warning, responding...).says("starved of CPU", "all members are slow to answer, but not their network: they are short of CPU")
-		f.advises("Check the load of the machine that they run on, and the members' CPU limits.")
+		f.advises(checkLoad)
 	} else {
 		f = j.add(SlowNetwork, finding.Warning, responding...).says("slow network", "the network between all members is slow")
 		f.advises("Check the network. If the members are far apart, raise --heartbeat-interval and --election-timeout on every member.")

@@ -38,48 +38,48 @@ func hasEnoughPulses(m *Member) bool {
 }
 
 // troubledConnections counts the pulses that a member's kernel was slower to accept than another. No process takes
-// part in that.
-func troubledConnections(m *Member) int {
+// part in that, except fathom's own.
+func (j *judge) troubledConnections(m *Member) int {
 	return count(m.Pulses, func(p cluster.Pulse) bool {
 		isQuicker := func(other cluster.Pulse) bool {
-			return other.Outcome != cluster.NoRoute && p.Connect >= other.Connect+etcd.SlowAnswer
+			return other.Outcome != cluster.NoRoute && p.Connect >= other.Connect+etcd.SlowAnswer+4*j.OwnDelay
 		}
 		return p.Outcome == cluster.NoRoute || slices.ContainsFunc(m.Pulses, isQuicker)
 	})
 }
 
 // hasBadPath reports whether packets between fathom and a member's machine are delayed or lost.
-func hasBadPath(m *Member) bool {
-	troubled := troubledConnections(m)
+func (j *judge) hasBadPath(m *Member) bool {
+	troubled := j.troubledConnections(m)
 	isOnThisHost := isLoopback(m.Endpoint)
 	wasOff := count(m.Pulses, func(p cluster.Pulse) bool { return p.Outcome == cluster.NoRoute }) == troubled
 
 	return !isOnThisHost && !wasOff && troubled >= 2 && 8*troubled >= len(m.Pulses)
 }
 
-// isLateGreeting allows for the round trips of a handshake.
-func isLateGreeting(p cluster.Pulse) bool {
-	return p.Outcome == cluster.Greeted && p.Greet >= slowGreeting+3*p.Connect
+// isLateGreeting allows for the round trips of a handshake, and for fathom's own part in it.
+func (j *judge) isLateGreeting(p cluster.Pulse) bool {
+	return p.Outcome == cluster.Greeted && p.Greet >= slowGreeting+3*p.Connect+2*j.OwnDelay
 }
 
 // hasSoundPulses clears a member of some slow polls, such as those while fathom itself was starting.
-func hasSoundPulses(m *Member) bool {
-	unsound := troubledConnections(m) + count(m.Pulses, func(p cluster.Pulse) bool { return p.Outcome != cluster.Greeted || isLateGreeting(p) })
+func (j *judge) hasSoundPulses(m *Member) bool {
+	unsound := j.troubledConnections(m) + count(m.Pulses, func(p cluster.Pulse) bool { return p.Outcome != cluster.Greeted || j.isLateGreeting(p) })
 	return hasEnoughPulses(m) && 8*unsound < len(m.Pulses)
 }
 
 // isSlowToGreet reports whether a member's process keeps being late although its machine is not. One pause does not count,
 // however long, so the slow greetings must be spread over time.
-func isSlowToGreet(m *Member) bool {
-	late := count(m.Pulses, isLateGreeting)
+func (j *judge) isSlowToGreet(m *Member) bool {
+	late := count(m.Pulses, j.isLateGreeting)
 	isFrequent := hasEnoughPulses(m) && late >= 4 && 4*late >= len(m.Pulses)
 
 	// A process that greets in time now and then would also return a status, unless something else blocks that.
-	neverAnswers := etcd.Span(m.Lately(func(s etcd.Sample) bool { return !s.OK })) >= stallTime || m.LastSeen.IsZero()
+	neverAnswers := etcd.Span(m.Lately(func(s etcd.Sample) bool { return !s.OK })) >= j.stallTime() || m.LastSeen.IsZero()
 	mute := count(m.Pulses, func(p cluster.Pulse) bool { return p.Outcome == cluster.Mute })
 	isBlockedOtherwise := neverAnswers && 4*(late+mute) < 3*len(m.Pulses)
 
-	return isFrequent && !hasBadPath(m) && !isBlockedOtherwise
+	return isFrequent && !j.hasBadPath(m) && !isBlockedOtherwise
 }
 
 // slowShare returns which part of a member's polls in the last half minute was slow or timed out.
@@ -88,16 +88,21 @@ func (j *judge) slowShare(m *Member) float64 {
 		return 1
 	}
 
-	recent := m.Lately(func(s etcd.Sample) bool { return j.now.Sub(s.At) <= 30*time.Second })
+	recent := m.Lately(func(s etcd.Sample) bool { return j.now.Sub(s.At) <= recentSpan })
 	slow := count(recent, func(s etcd.Sample) bool { return s.Slow || s.Failure == etcd.TimedOut })
 
 	return float64(slow) / float64(max(1, len(recent)))
 }
 
-// othersAreQuick rules out that fathom's own machine or network is the slow part.
+// othersAreQuick rules out that fathom's own machine or network is the slow part, or a load that all members have.
 func (j *judge) othersAreQuick(m *Member) bool {
+	if j.load > 0 {
+		late, isMeasured := j.lateness(m)
+		return !isMeasured || late > standOut*j.usualLateness(m)
+	}
+
 	peers := j.respondingPeers(m)
-	isQuick := func(peer *Member) bool { return 3*j.slowShare(peer) < j.slowShare(m) || hasSoundPulses(peer) }
+	isQuick := func(peer *Member) bool { return 3*j.slowShare(peer) < j.slowShare(m) || j.hasSoundPulses(peer) }
 
 	return len(peers) == 0 || slices.ContainsFunc(peers, isQuick)
 }
@@ -116,7 +121,7 @@ func (j *judge) isStarved(m *Member) bool {
 	metrics := j.metrics(m)
 	syncsSlower := metrics != nil && metrics.Fsync.Mean > max(slowMeanFsync, meanGreeting(m))
 
-	return isSlowToGreet(m) && j.othersAreQuick(m) && !j.Forwarded && !syncsSlower
+	return j.isSlowToGreet(m) && j.othersAreQuick(m) && !j.Forwarded && !syncsSlower
 }
 
 // isSlowest reports whether a member's polls are often slow, and clearly more often than a peer's.
@@ -136,7 +141,7 @@ func (j *judge) findStarvation(m *Member) {
 		return
 	}
 
-	if !isSlowToGreet(m) || !j.othersAreQuick(m) {
+	if !j.isSlowToGreet(m) || !j.othersAreQuick(m) {
 		isAlive := m.Reachable || lastPulseInSilence(m).Outcome == cluster.Greeted
 		if isAlive && j.isSlowest(m) && !hasEnoughPulses(m) && j.isNewlySeen(m) {
 			j.await("why " + m.GetName() + " answers slowly")
@@ -156,7 +161,7 @@ func (j *judge) findStarvation(m *Member) {
 		slowest = max(slowest, p.Greet)
 	}
 
-	standsStill := j.has(m, StalledDisk) && meanGreeting(m) < stallTime/20
+	standsStill := j.has(m, StalledDisk) && meanGreeting(m) < j.stallTime()/20
 	if !j.isStarved(m) || standsStill {
 		return
 	}

@@ -31,8 +31,12 @@ type Quorum struct {
 	Changes     int // of the leader, that were seen; if 0, LeaderSince is only when the leader was first seen
 }
 
-// IsCounted reports whether the state of every voter is known, so that "Healthy of Voters" may be shown.
-func (q Quorum) IsCounted() bool { return q.Voters > 0 && q.Unknown == 0 }
+// IsCounted reports whether the state of every voter is known, so that "Healthy of Voters" may be shown. If a quorum commits
+// without a majority of healthy voters, the count would read like an outage.
+func (q Quorum) IsCounted() bool {
+	contradictsProof := q.Has && q.Healthy < cluster.Majority(q.Voters)
+	return q.Voters > 0 && q.Unknown == 0 && !contradictsProof
+}
 
 const (
 	// readFresh is how long a linearizable read counts as proof. While all is well, there is one every 10 s.
@@ -64,9 +68,23 @@ func (j *judge) judgeQuorum() {
 	witnesses := slices.DeleteFunc(slices.Clone(answering), func(m *Member) bool { return !j.provesQuorum(m) })
 
 	isLeaderless := func(m *Member) bool { return m.Reachable && m.LeaderID == 0 }
-	cannotRead := func(m *Member) bool { return isLeaderless(m) || j.readsFailFor(m) >= electionTime || m.FromPod }
+	cannotRead := func(m *Member) bool { return isLeaderless(m) || j.readsFailFor(m) >= j.readPatience() || m.FromPod }
 
-	mayOnlyBeLate := func(m *Member) bool { return !m.answers() && j.mayOnlyBeLate(m, lastPulseInSilence(m)) }
+	mayOnlyBeLate := func(m *Member) bool {
+		pulse := lastPulseInSilence(m)
+		isAlive := pulse.Outcome == cluster.Greeted && m.TimesOut && j.silentFor(m) < j.stallTime()
+		return !m.answers() && (isAlive || j.mayOnlyBeLate(m, pulse))
+	}
+	mayServe := j.membersWhere(func(m *Member) bool { return m.Votes() && (m.answers() || mayOnlyBeLate(m)) })
+	hasMajority := len(mayServe) >= cluster.Majority(len(j.voters()))
+
+	// A majority that runs elects a leader once its election timeout has passed, whatever that is.
+	hasJustLostLeader := func(m *Member) bool {
+		return m.AnsweredFor(func(s etcd.Sample) bool { return s.Leader == 0 }) < j.readPatience()
+	}
+	awaitsElection := func(m *Member) bool {
+		return isLeaderless(m) && hasJustLostLeader(m) && !m.FromPod || j.mayAwaitElection(m, j.readsFailFor(m))
+	}
 
 	switch {
 	case len(witnesses) > 0:
@@ -82,6 +100,9 @@ func (j *judge) judgeQuorum() {
 		q.NoAnswer, q.Why = true, "no voting member is reachable"
 	case len(j.membersWhere(j.cannotBeSeen)) >= cluster.Majority(len(j.voters())):
 		q.Why = "most members cannot be seen from this machine, and no other has served a linearizable read"
+	case hasMajority && slices.ContainsFunc(answering, awaitsElection):
+		q.Why = "the members are electing a leader"
+		j.await("an election")
 	case all(answering, isLeaderless):
 		q.Lost, q.Why = true, "no reachable member has a leader"
 	case all(answering, cannotRead) && !slices.ContainsFunc(answering, j.isCommitting):
@@ -180,7 +201,10 @@ func (j *judge) countVoters() {
 	q.Voters, q.Healthy = len(j.voters()), len(j.Dependable())
 
 	for _, m := range j.voters() {
-		if !m.Dependable && j.faultOf(m) == nil && j.stateOf(m).Health == finding.Unknown {
+		fault := j.faultOf(m)
+		hasOwnFault := fault != nil && fault.Cause != NotAnswering && !fault.isShared()
+
+		if !m.Dependable && !hasOwnFault && j.stateOf(m).Health == finding.Unknown {
 			q.Unknown++
 		}
 	}
@@ -231,22 +255,15 @@ func (j *judge) findNoQuorum() {
 		return
 	}
 
-	var missing []*Member
+	missing := j.missingVoters()
+
 	var evidence []string
-	var first *Finding
-	for _, m := range j.Members {
-		if cause := j.faultOf(m); cause != nil && m.Votes() && cause.costsVote() {
-			missing, first = append(missing, m), cmp.Or(first, cause)
-			evidence = append(evidence, m.GetName()+": "+cause.Fact)
-		}
+	for _, m := range missing {
+		evidence = append(evidence, m.GetName()+": "+j.faultOf(m).Fact)
 	}
 
 	f := j.add(NoQuorum, finding.Critical, missing...).shows(evidence...)
 	f.says("no quorum", "no quorum: "+cmp.Or(strings.Join(evidence, "; "), q.Why))
-	f.advises("Bring the members back first: their data is intact. Run fathom recover only if a majority is permanently lost.")
-	if first != nil && first.Cause != Unreachable && first.Cause != MachineGone {
-		f.Next = first.Next
-	}
 
 	if q.NoAnswer {
 		f.says("no answer", "quorum unknown: "+q.Why)
@@ -255,7 +272,7 @@ func (j *judge) findNoQuorum() {
 		j.explainNoAnswer(f)
 	}
 
-	j.absorb(f, func(other *Finding) bool { return other.is(symptom) })
+	j.absorb(f, func(other *Finding) bool { return other.is(symptom) && other.Cause != NotAnswering })
 
 	isSilentMachine := func(m *Member) bool { return m.Votes() && lastPulseInSilence(m).Outcome == cluster.NoRoute }
 	if silent := j.membersWhere(isSilentMachine); q.Lost && len(silent) >= cluster.Majority(q.Voters) {
@@ -266,10 +283,27 @@ func (j *judge) findNoQuorum() {
 	}
 }
 
-// costsVote reports whether a finding may be why there is no quorum, and not its effect.
-func (f Finding) costsVote() bool {
-	isOwnOutage := f.isOutage() && !f.is(symptom)
-	return f.is(disturbs) || isOwnOutage
+// missingVoters blames members that are only slow or silent just if the others that are down would leave a majority.
+func (j *judge) missingVoters() []*Member {
+	votersWith := func(counts func(*Finding) bool) []*Member {
+		return j.membersWhere(func(m *Member) bool {
+			fault := j.faultOf(m)
+			return m.Votes() && fault != nil && counts(fault)
+		})
+	}
+
+	isDown := func(f *Finding) bool {
+		return f.is(outage) && !f.is(symptom) || f.Cause == Restarts || f.failsHandshakes
+	}
+	isDownOrSilent := func(f *Finding) bool { return isDown(f) || f.Cause == NotAnswering }
+
+	for _, counts := range []func(*Finding) bool{isDown, isDownOrSilent} {
+		if missing := votersWith(counts); j.Quorum.Voters-len(missing) < cluster.Majority(j.Quorum.Voters) && len(missing) > 0 {
+			return missing
+		}
+	}
+
+	return votersWith(func(f *Finding) bool { return isDownOrSilent(f) || f.is(disturbs) })
 }
 
 func (j *judge) explainNoAnswer(f *Finding) {

@@ -43,6 +43,8 @@ func (q Quorum) Words() (sentences []string) {
 		return sentences
 	case q.Unknown > 0:
 		return append(sentences, fmt.Sprintf("the quorum is proved, but the state of %s is unknown", figure.Plural(q.Unknown, "voter")))
+	case q.Healthy < need:
+		return append(sentences, fmt.Sprintf("the quorum is proved, but only %d are healthy", q.Healthy))
 	case q.CanLose == 0 && spare > 0:
 		return append(sentences, "if another member fails, etcd will stop accepting writes")
 	case q.CanLose == 0:

@@ -18,15 +18,16 @@ func TestRecordedFaults(t *testing.T) {
 
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".json.gz"), func(t *testing.T) {
-			recording, err := testraft.Load(file)
+			recordings, err := testraft.Load(file)
 			if err != nil {
 				t.Fatal(err)
 			}
+			recording := recordings[len(recordings)-1]
 
-			truth, report := recording.Truth, raft.Judge(recording.Facts)
+			truth, report := recording.Truths, raft.Judge(recording.Facts)
 			findings := testraft.FindingsOf(report)
-			if len(findings) == 0 || !truth.IsNamedBy(findings[0]) {
-				t.Errorf("etcd %s: found %v, want %v of %v first", recording.Version, findings, truth.Kinds, truth.Members)
+			if err := truth.CheckFindings(findings); err != nil {
+				t.Errorf("etcd %s: %v: %v", recording.Version, err, findings)
 			}
 
 			for _, f := range findings {

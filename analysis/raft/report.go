@@ -29,6 +29,8 @@ type Facts struct {
 	AwaitsWrites bool              // a sample can be taken, and there is none yet
 
 	Elsewhere string // why this etcd seems to belong to another cluster than the API server
+
+	Earlier []Sighting // [Report.Sightings] of the report before
 }
 
 // Node is what the API server says about the Node of a member.
@@ -54,6 +56,9 @@ type Report struct {
 	Pending []string
 	// NotChecked names what cannot be measured, or has not been yet although nothing suggests a fault there.
 	NotChecked []string
+
+	// Sightings are for the next judgement; see [Facts.Earlier].
+	Sightings []Sighting
 
 	isGrowing bool // a finding wants a sample of the writes
 
@@ -98,6 +103,7 @@ const (
 	StateUp            = "up"            // Unknown: its pod's metrics show no fault, but neither alarms nor reads
 	StateRemoved       = "removed"       // Resting: only its endpoint is left
 	StateNotJoined     = "not-joined"    // Progressing: a learner that has not started
+	StateStarting      = "starting"      // Progressing: its process was restarted, and does not serve yet
 	StateCatchingUp    = "catching-up"   // Progressing
 	StateDefragmenting = "defragmenting" // Progressing
 )
@@ -133,6 +139,8 @@ type Finding struct {
 	hasExpired      bool   // of a certificate
 	failsHandshakes bool   // likewise
 	isRejected      bool   // of an unreachable member: it answers, but the handshake fails
+	isCommon        bool   // the load that all members have accounts for it
+	lastResort      lastResort
 }
 
 // Step is how fathom itself can do what [finding.Finding.Next] says. It is zero if the step is outside fathom.
@@ -151,11 +159,17 @@ const (
 	DefragmentAll  = "etcd.defragment-all"
 	Compact        = "etcd.compact"
 	RecoverNoSpace = "etcd.recover-nospace"
+	Disarm         = "etcd.disarm"
+	UpdatePeers    = "members.update-peers"
 )
 
 // Key identifies a finding for as long as it lasts.
 func (f Finding) Key() string {
 	key := f.Cause + "/" + f.about
+	if f.isShared() { // members come and go
+		return key
+	}
+
 	for _, id := range f.Members {
 		key += "/" + id
 	}

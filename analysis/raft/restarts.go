@@ -1,7 +1,9 @@
 package raft
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -55,7 +57,7 @@ func (j *judge) findRestarts(m *Member) {
 
 	isStarting := m.LastSeen.IsZero() && lastPulseInSilence(m).Outcome == cluster.Mute
 	switch {
-	case isStarting && j.now.Sub(m.FirstSeen) < stallTime:
+	case isStarting && j.now.Sub(m.FirstSeen) < j.stallTime():
 		j.await("whether " + m.GetName() + " is starting")
 	case m.Reachable && m.Metrics == nil && j.isNewlySeen(m): // it may have been down when they were first read
 		j.await("the metrics")
@@ -143,7 +145,7 @@ func (j *judge) countedLosses(m *Member) (lowest losses) {
 			continue
 		}
 
-		l := j.frequentLosses(metrics, m.MemberID)
+		l := j.frequentLosses(peer, m)
 		if l.count < manyLosses {
 			return losses{}
 		}
@@ -158,40 +160,61 @@ func (j *judge) countedLosses(m *Member) (lowest losses) {
 	return lowest
 }
 
-// frequentLosses returns the losses since a peer started if they are frequent on average, and otherwise the recent ones.
-func (j *judge) frequentLosses(peer *etcd.Metrics, id uint64) (l losses) {
-	recent := map[uint64]int{}
-	for _, d := range peer.RecentDisconnects {
-		recent[d.Peer]++
-		if d.Peer != id {
-			continue
-		}
+// lossCounter returns how often a member has lost its connection to another.
+type lossCounter func(metrics *etcd.Metrics, to *Member) int
 
-		if l.since.IsZero() {
-			l.since = d.At
+func lossesSinceStart(metrics *etcd.Metrics, to *Member) int { return metrics.Disconnects[to.MemberID] }
+
+func recentLosses(metrics *etcd.Metrics, to *Member) (n int) {
+	for _, d := range metrics.RecentDisconnects {
+		if d.Peer == to.MemberID {
+			n++
 		}
-		l.last = d.At
 	}
-	l.count = excessLosses(recent, id)
 
-	total := excessLosses(peer.Disconnects, id)
-	spans := float64(j.now.Sub(startedAt(peer))) / float64(etcd.LossSpan)
+	return n
+}
+
+// frequentLosses returns the losses since a peer started if they are frequent on average, and otherwise the recent ones.
+func (j *judge) frequentLosses(peer, m *Member) (l losses) {
+	for _, d := range peer.Metrics.RecentDisconnects {
+		if d.Peer == m.MemberID {
+			l.since = cmp.Or(l.since, d.At)
+			l.last = d.At
+		}
+	}
+	l.count = recentLosses(peer.Metrics, m) - j.ownLosses(peer, recentLosses)
+
+	total := lossesSinceStart(peer.Metrics, m) - j.ownLosses(peer, lossesSinceStart)
+	spans := float64(j.now.Sub(startedAt(peer.Metrics))) / float64(etcd.LossSpan)
 	if total > l.count && float64(total) >= manyLosses*max(1, spans) {
 		l.count = total
-		l.since = startedAt(peer)
+		l.since = startedAt(peer.Metrics)
 	}
 
 	return l
 }
 
-// excessLosses leaves out those of a peer that was cut off itself, and so has lost all connections as often.
-func excessLosses(counts map[uint64]int, id uint64) int {
-	ofOthers := 0
-	for other, n := range counts {
-		if other != id {
-			ofOthers = max(ofOthers, n)
+// ownLosses returns how often a member was cut off itself, which it has counted against every peer. The losses of a link
+// are those of both its ends, so any two peers and their own link give the member's share.
+func (j *judge) ownLosses(m *Member, count lossCounter) int {
+	others := j.membersWhere(func(other *Member) bool { return other != m && !other.Stranger })
+	if len(others) < 2 { // either end may be at fault
+		return 0
+	}
+
+	own := math.MaxInt
+	for _, other := range others {
+		own = min(own, count(m.Metrics, other))
+	}
+
+	peers := slices.DeleteFunc(j.respondingPeers(m), func(peer *Member) bool { return j.metrics(peer) == nil })
+	for i, a := range peers {
+		for _, b := range peers[i+1:] {
+			between := max(count(a.Metrics, b), count(b.Metrics, a))
+			own = min(own, max(0, count(a.Metrics, m)+count(b.Metrics, m)-between)/2)
 		}
 	}
 
-	return counts[id] - ofOthers
+	return own
 }

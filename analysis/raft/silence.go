@@ -15,8 +15,8 @@ import (
 const (
 	// lostPolls is how long a member may time out before that is a finding. A single late answer is none.
 	lostPolls = 2500 * time.Millisecond
-	// stallTime is longer than any election timeout, and than a sync of a disk that is merely slow.
-	stallTime = 10 * time.Second
+	// leastStall is [judge.stallTime] on a machine with CPU to spare.
+	leastStall = 10 * time.Second
 )
 
 // findSilence says why a member does not answer, from how far a new connection to it gets.
@@ -44,16 +44,18 @@ func (j *judge) findSilence(m *Member) {
 	switch {
 	case j.awaitsHearsay(m):
 	case j.mayOnlyBeLate(m, pulse):
-		j.await("an answer from " + m.GetName())
+		j.findOnlySilence(m)
 	case j.mayBeOutOfReach(m, pulse):
 		if j.mayBeOff(m, pulse) {
 			j.await("what the peers hear of " + m.GetName())
 		}
+	case j.hasRestarted(m):
+		j.findMute(m)
 	case mayBeErratic(m) && m.Hearsay == Connected && m.HasPulse && !hasEnoughPulses(m):
-		j.await("why " + m.GetName() + " answers slowly")
-	case j.losesPackets(m), mayBeErratic(m) && j.isStarved(m): // its finding says more
+		j.findOnlySilence(m)
+	case j.losesPackets(m), mayBeErratic(m) && j.isStarved(m) && j.hasGreetedLately(m): // its finding says more
 	case mayBeErratic(m) && !isAlive && j.hasGreetedLately(m):
-		j.await("an answer from " + m.GetName())
+		j.findOnlySilence(m)
 	case isAlive && m.TimesOut, isMuteOnce(m):
 		j.findBlockedStatus(m)
 	case j.mayBeOff(m, pulse):
@@ -61,14 +63,18 @@ func (j *judge) findSilence(m *Member) {
 	case isAlive && j.isReconnecting(m):
 		j.await("an answer from " + m.GetName())
 	case m.Hearsay == Connected && pulse.Outcome != cluster.Mute:
-		j.add(ClientUnreachable, finding.Warning, m).
-			says("client port unreachable", fmt.Sprintf("%s is connected to its peers, but not reachable at %s", m.GetName(), m.Endpoint)).
-			shows(m.Errors...).advises("Check the endpoint, the firewall for the client port, and the member's --listen-client-urls and server certificate.")
+		j.addClientUnreachable(m)
 	case pulse.Outcome == cluster.Mute:
 		j.findMute(m)
 	default:
 		j.findUnreachable(m, pulse)
 	}
+}
+
+func (j *judge) addClientUnreachable(m *Member) {
+	j.add(ClientUnreachable, finding.Warning, m).
+		says("client port unreachable", fmt.Sprintf("%s is connected to its peers, but not reachable at %s", m.GetName(), m.Endpoint)).
+		shows(m.Errors...).advises("Check the endpoint, the firewall for the client port, and the member's --listen-client-urls and server certificate.")
 }
 
 // mayBeErratic reports whether a member that times out may still work, as one does that is starved or loses packets.
@@ -77,7 +83,7 @@ func mayBeErratic(m *Member) bool {
 }
 
 func (j *judge) hasGreetedLately(m *Member) bool {
-	return slices.ContainsFunc(m.Pulses, func(p cluster.Pulse) bool { return p.Outcome == cluster.Greeted && j.now.Sub(p.At) < stallTime })
+	return slices.ContainsFunc(m.Pulses, func(p cluster.Pulse) bool { return p.Outcome == cluster.Greeted && j.now.Sub(p.At) < j.stallTime() })
 }
 
 // losesPackets reports whether a member's network accounts for its timeouts.
@@ -85,7 +91,7 @@ func (j *judge) losesPackets(m *Member) bool {
 	isLate := m.Reachable || mayBeErratic(m)
 	isOnlyOne := len(j.respondingPeers(m)) > 0 && j.othersAreQuick(m) // or it may be fathom's own network
 
-	return isLate && isOnlyOne && hasBadPath(m) && j.slowShare(m) >= oftenSlow
+	return isLate && isOnlyOne && j.hasBadPath(m) && j.slowShare(m) >= oftenSlow
 }
 
 // mayOnlyBeLate reports whether it is too early to call a member silent. It gets two pulses, unless none can be taken.
@@ -179,48 +185,8 @@ func (j *judge) findUnstarted(m *Member) {
 	}
 
 	f := j.add(Unstarted, severity, m).says("not joined", m.GetName()+" was added but has not joined").shows(m.PeerURLs...)
-	f.advises("Start the member with --initial-cluster-state=existing, or remove it if the join was abandoned.")
-}
-
-// findBlockedStatus is for a process that greets, but returns no status. Since etcd 3.6, the status reads the database.
-func (j *judge) findBlockedStatus(m *Member) {
-	timedOut := etcd.Span(m.Lately(func(s etcd.Sample) bool { return s.Failure == etcd.TimedOut }))
-	if m.LastSeen.IsZero() && m.Serializable.Err != "" { // there is no history
-		timedOut = m.Serializable.At.Sub(m.Serializable.FailingSince)
-	}
-
-	switch {
-	case j.isDefragmenting(m):
-	case timedOut >= stallTime:
-		j.addStalledDisk(m, timedOut, "its process accepts connections, but its status times out")
-	default:
-		j.await("an answer from " + m.GetName())
-	}
-}
-
-// findMute tells a frozen process from one that has started without a quorum. That serves no client, but its peers.
-func (j *judge) findMute(m *Member) {
-	name := m.GetName()
-	mute := m.Pulses[len(m.Pulses)-1]
-
-	greetsPeers := slices.ContainsFunc(m.Certs, func(c etcd.Certificate) bool {
-		return isPeerCertificate(c) && c.SeenAt.After(m.LastSeen) && !c.SeenAt.Before(m.CertsAt)
-	})
-	if greetsPeers {
-		j.add(Partitioned, finding.Warning, m).
-			says("cannot join its peers", name+" is running, but serves no client because it cannot join its peers").
-			shows("its peer port completes a TLS handshake, and its client port does not").advises(checkPeerPort)
-		return
-	}
-
-	if !m.CertsAt.After(m.LastSeen) || j.lacksPeerCertificate(m) {
-		j.await("the certificates of " + name)
-	}
-
-	f := j.add(Hung, finding.Warning, m).says("process hangs", name+" hangs: its machine accepts connections, but its process does not answer")
-	f.shows(fmt.Sprintf("no answer within %s of connecting", mute.Greet.Round(time.Second)), describeHearsay(m))
-	f.advises("Check whether " + name + "'s process is paused, swapping or waiting for its peers, then restart it. Its data is intact.")
-	f.Since = m.LastSeen
+	f.advises("Start the member with --initial-cluster-state=existing and the peer URL " + strings.Join(m.PeerURLs, ",") + ".")
+	f.mayRemove("Remove it if the join was abandoned.")
 }
 
 func (j *judge) findUnreachable(m *Member, pulse cluster.Pulse) {
@@ -238,7 +204,7 @@ func (j *judge) findUnreachable(m *Member, pulse cluster.Pulse) {
 		f.says("stopped", fmt.Sprintf("%s is unreachable: its process is stopped, and nothing listens at %s", name, m.Endpoint))
 	case cluster.NoRoute:
 		f.says("machine unreachable", fmt.Sprintf("%s is unreachable: its machine does not answer at %s", name, m.Endpoint))
-		f.advises("Check the power and the network of " + name + "'s machine. Remove the member only if the machine is gone for good.")
+		f.advises("Check the power and the network of " + name + "'s machine.").mayRemove("Remove the member only if the machine is gone for good.")
 	case cluster.Rejected:
 		f.Fact, f.isRejected = "TLS handshake fails", true
 		f.advises("Check the member's server certificate, and fathom's CA and client certificate: run fathom doctor.")
@@ -264,7 +230,8 @@ func (j *judge) findMachineGone(m *Member) bool {
 
 	name := m.GetName()
 	f := j.add(MachineGone, finding.Warning, m).says("its Node was deleted", name+" is unreachable and has no Node, unlike "+listNames(peers))
-	f.shows(m.Errors...).shows(describeHearsay(m)).advises("If the machine is gone, remove " + name + " from etcd, then join a new control-plane node.")
+	f.shows(m.Errors...).shows(describeHearsay(m)).advises("Check whether " + name + "'s machine still exists.")
+	f.mayRemove("If it is gone, remove " + name + " from etcd, then join a new control-plane node.")
 	f.Since = m.LastSeen
 	return true
 }

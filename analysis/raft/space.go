@@ -59,7 +59,7 @@ func (j *judge) findSpaceFaults() {
 		f.advises("Defragment one member at a time, the leader last.").Step = Step{Action: DefragmentAll}
 	}
 
-	if c := j.Compaction; c.Version > 0 && c.Looked.Sub(c.Since) > compactionTime && c.Revision-c.From >= compactionRevisions {
+	if c := j.Compaction; j.hasCompactionStalled() {
 		since := figure.Age(c.Looked.Sub(c.Since))
 		f := j.add(Compaction, finding.Warning).
 			says("no compaction for "+since, fmt.Sprintf("the API server has not compacted etcd for %s (%d revisions written since)", since, c.Revision-c.From))
@@ -83,15 +83,98 @@ func (j *judge) findNearQuota(members []*Member) {
 	f := j.add(NearQuota, severity, members...).says("database at "+used, "the database of "+listNames(members)+" is at "+used)
 	f.shows(fmt.Sprintf("%s: %s of %s, %s in use", fullest.GetName(), figure.Bytes(fullest.DBSize), figure.Bytes(fullest.Quota), figure.Bytes(fullest.DBSizeInUse)))
 
-	f.advises("Find what takes the space (:space), and delete it. Then compact and defragment, or raise --quota-backend-bytes on every member.")
-	f.Step = Step{View: "space"}
-	if float64(fullest.DBSizeInUse) < 0.9*QuotaWarning*float64(fullest.Quota) && fullest.DBSizeInUse > 0 {
+	switch {
+	case isFreedByDefragmenting(fullest):
 		f.advises("Defragment one member at a time, the leader last: that frees enough.").Step = Step{Action: DefragmentAll}
+	case j.mayBeHistory(fullest):
+		f.advises("Compact the old revisions, then defragment one member at a time." + j.adviseOnAutoCompaction() +
+			" If that frees too little, see what takes the space (:space).").Step = Step{Action: Compact}
+		f.shows(describeHistory(fullest))
+	default:
+		f.advises(deleteOrGrow).Step = Step{View: "space"}
 	}
 
 	isStillGrowing := fullest.Growth.BytesPerSecond > 0 && unchangedFor(fullest) < growthPause
 	if isStillGrowing && !j.isGrowing { // otherwise the finding on growth names the writer
 		j.nameWriter(f, fullest.Growth)
+	}
+}
+
+const deleteOrGrow = "Raise --quota-backend-bytes on every member, or find what takes the space (:space) and delete it. Then compact and defragment."
+
+// leavesRoom reports whether a database of a size is clear of the warning.
+func leavesRoom(m *Member, size int64) bool {
+	return size > 0 && float64(size) < 0.9*QuotaWarning*float64(m.Quota)
+}
+
+func isFreedByDefragmenting(m *Member) bool { return leavesRoom(m, m.DBSizeInUse) }
+
+// uncompacted returns how many revisions a member keeps, and how many keys. ok is false without metrics.
+func uncompacted(m *Member) (revisions, keys int64, ok bool) {
+	if m.Metrics == nil || m.Metrics.CompactRevision == nil || m.Metrics.Keys == nil {
+		return 0, 0, false
+	}
+
+	return m.Revision - int64(*m.Metrics.CompactRevision), int64(*m.Metrics.Keys), true
+}
+
+func describeHistory(m *Member) string {
+	revisions, keys, ok := uncompacted(m)
+	if !ok {
+		return ""
+	}
+
+	return fmt.Sprintf("it keeps %s of %s", figure.Plural(int(revisions), "revision"), figure.Plural(int(keys), "key"))
+}
+
+func (j *judge) isCompactedByAPIServer() bool {
+	return j.Compaction.Version > 0 && !j.hasCompactionStalled()
+}
+
+func (j *judge) hasCompactionStalled() bool {
+	c := j.Compaction
+	return c.Version > 0 && c.Looked.Sub(c.Since) > compactionTime && c.Revision-c.From >= compactionRevisions
+}
+
+// mayBeHistory is false only if the counts show that a compaction would free little. Their sizes are unknown, so a few old
+// revisions may be all that there is.
+func (j *judge) mayBeHistory(m *Member) bool {
+	revisions, keys, ok := uncompacted(m)
+	if ok && j.isCompactedByAPIServer() { // which it does every five minutes
+		return revisions > keys
+	}
+
+	return hasHistory(m)
+}
+
+func hasHistory(m *Member) bool {
+	revisions, _, ok := uncompacted(m)
+	return !ok || revisions > 0
+}
+
+func (j *judge) adviseOnAutoCompaction() string {
+	if j.Compaction.Version > 0 {
+		return ""
+	}
+
+	return " Unless a client compacts, turn on automatic compaction (--auto-compaction-retention)."
+}
+
+// adviseOnNoSpace leaves out the steps that are not needed, because a compaction deletes history and a defragmentation pauses a member.
+func (j *judge) adviseOnNoSpace(f *Finding) {
+	members := j.respondingPeers(nil)
+	isFree := func(m *Member) bool { return leavesRoom(m, m.DBSize) }
+
+	switch {
+	case all(members, isFree):
+		f.advises("Disarm the alarm: the space is already free.").Step = Step{Action: Disarm}
+	case all(members, isFreedByDefragmenting):
+		f.advises("Defragment each member, then disarm the alarm.").Step = Step{Action: DefragmentAll}
+	case slices.ContainsFunc(members, hasHistory):
+		f.advises("Compact, defragment each member, then disarm the alarm, in that order." + j.adviseOnAutoCompaction())
+		f.Step = Step{Action: RecoverNoSpace}
+	default:
+		f.advises(deleteOrGrow + " Disarm the alarm last.").Step = Step{View: "space"}
 	}
 }
 

@@ -24,6 +24,9 @@ const (
 	failedRequestShare       = 0.01
 	failedProposalsPerSecond = 5
 
+	// slowAnswer is more than any distance on earth explains.
+	slowAnswer = time.Second
+
 	manyWatchers = 10_000
 )
 
@@ -67,21 +70,30 @@ func (j *judge) awaitFirstSamples(m *Member) {
 
 func (j *judge) findLeaderless(m *Member) {
 	name := m.GetName()
-	leaderless := etcd.Span(m.Lately(func(s etcd.Sample) bool { return s.OK && s.Leader == 0 }))
-	failing := min(j.readsFailFor(m), etcd.Span(m.Lately(func(s etcd.Sample) bool { return s.OK && s.Leader != 0 })))
+	leaderless := m.AnsweredFor(func(s etcd.Sample) bool { return s.Leader == 0 })
+	failing := min(j.readsFailFor(m), m.AnsweredFor(func(s etcd.Sample) bool { return s.Leader != 0 }))
 
 	switch {
-	case m.Reachable && m.LeaderID == 0 && leaderless >= electionTime:
+	case m.Reachable && m.LeaderID == 0 && leaderless >= j.readPatience():
 		j.add(NoLeader, finding.Warning, m).says("no leader", name+" has had no leader for "+figure.Age(leaderless)).advises(checkPeerPort)
 		if j.Quorum.Has && leaderless < 2*peerTimeout && j.metrics(m) != nil && !j.hasCutLink(m) {
 			j.await("the links of " + name)
 		}
-	case m.LeaderID != 0 && failing >= electionTime && !j.losesPackets(m): // or they may only fail on their way to fathom
+	case m.LeaderID != 0 && failing >= j.readPatience() && !j.mayAwaitElection(m, failing) && !j.losesPackets(m): // or they may only fail on their way to fathom
 		j.add(ReadsFail, finding.Warning, m).says("reads fail", name+" names a leader, but its linearizable reads are failing: "+m.Linearizable.Err).
-			advises("Check the member's log. If the problem persists, restart the member.")
+			advises("Check the member's log, and its connection to the leader.")
 	case m.Reachable && !m.Follows && j.Quorum.Has && j.hearsLeader(m):
 		j.await("a read from " + name)
 	}
+}
+
+// mayAwaitElection reports whether a member's reads fail for want of a leader that it has not given up yet. That takes
+// its election timeout, which fathom cannot see.
+func (j *judge) mayAwaitElection(m *Member, failing time.Duration) bool {
+	const longestElection = 100 * time.Second // twice the longest timeout that etcd accepts
+
+	leader := j.MemberByID(m.LeaderID)
+	return leader != nil && !leader.answers() && !j.Quorum.Has && failing < longestElection
 }
 
 func (j *judge) hasCutLink(m *Member) bool { return !j.reachesAll(m, j.Members) }
@@ -126,7 +138,7 @@ func (j *judge) findLag(m *Member) {
 	}
 
 	behind := behindFor(m)
-	if behind < lagTime {
+	if behind < lagTime+10*j.load {
 		if m.Lag > MaxLag {
 			j.await("whether " + m.GetName() + " catches up")
 		}
@@ -165,18 +177,39 @@ func (j *judge) readsWaitForLeader(m *Member) bool {
 	return confirmed-local >= SlowRoundTrip
 }
 
+// usualReadWait returns how long the reads of a member's peers wait for the leader.
+func (j *judge) usualReadWait(m *Member) time.Duration {
+	var waits []time.Duration
+	for _, peer := range j.respondingPeers(m) {
+		local, confirmed := j.recentReads(peer)
+		waits = append(waits, confirmed-local)
+	}
+
+	return median(waits)
+}
+
 func (j *judge) findSlowReads(m *Member) {
 	local, confirmed := j.recentReads(m)
-	if confirmed-local >= slowRequest {
-		j.add(SlowRequests, finding.Warning, m).
+	if confirmed-local >= slowRequest+2*j.OwnDelay {
+		f := j.add(SlowRequests, finding.Warning, m).
 			says("reads take "+figure.RTT(confirmed), fmt.Sprintf("linearizable reads on %s take %s", m.GetName(), figure.RTT(confirmed))).
 			shows("serializable reads take " + figure.RTT(local) + ", so the member waits for the leader or for its own entries").
 			advises("Check the write load, the leader's disk, and the link to the leader.")
+		f.isCommon = j.isFromLoad(confirmed-local, j.usualReadWait(m))
 		return
 	}
 
-	lastWasSlow := m.Linearizable.OK() && m.Serializable.OK() && m.Linearizable.RTT-m.Serializable.RTT >= SlowRoundTrip
-	if lastWasSlow && confirmed == 0 && j.now.Sub(m.FirstSeen) < stallTime {
+	if local >= slowAnswer+2*j.OwnDelay && !j.Forwarded {
+		f := j.add(SlowRequests, finding.Warning, m).
+			says("answers take "+figure.RTT(local), fmt.Sprintf("%s is slow: it answers every request, but takes %s", m.GetName(), figure.RTT(local))).
+			advises("Check the load of " + m.GetName() + "'s machine, and the network from this machine to it.")
+		f.isCommon = j.isFromLoad(local, 0)
+		return
+	}
+
+	waitedForLeader := m.Linearizable.OK() && m.Serializable.OK() && m.Linearizable.RTT-m.Serializable.RTT >= SlowRoundTrip
+	lastWasSlow := waitedForLeader || m.StatusRTT >= slowAnswer
+	if lastWasSlow && confirmed == 0 && j.now.Sub(m.FirstSeen) < j.stallTime() {
 		j.await("the read latency of " + m.GetName())
 	}
 }
@@ -222,7 +255,7 @@ func (j *judge) findManyWatchers(m *Member, metrics *etcd.Metrics) {
 
 	watchers := figure.Count(int(*metrics.Watchers)) + " watchers"
 	f := j.add(ManyWatchers, finding.Warning, m).says(watchers, m.GetName()+" has "+watchers)
-	f.advises("Find the client that leaks watches, such as an API server without a watch cache, and restart it.")
+	f.advises("Find the client that leaks watches, such as an API server without a watch cache, and restart that client.")
 
 	for _, peer := range j.respondingPeers(m) {
 		if theirs := j.metrics(peer); theirs != nil && theirs.Watchers != nil {

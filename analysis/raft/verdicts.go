@@ -5,13 +5,14 @@ import (
 	"slices"
 	"strings"
 
+	"fathom/internal/figure"
 	"fathom/internal/finding"
 	"fathom/watchers/etcd"
 )
 
 func compareUrgency(a, b *Finding) int {
 	return cmp.Or(compareBools(b.Cause == Elsewhere, a.Cause == Elsewhere), compareBools(b.IsOutage(), a.IsOutage()),
-		cmp.Compare(b.Severity, a.Severity), cmp.Compare(a.rank(), b.rank()))
+		cmp.Compare(b.Severity, a.Severity), compareBools(a.isShared(), b.isShared()), cmp.Compare(a.rank(), b.rank()))
 }
 
 // suffers reports whether a finding, or one of its effects, is that a member serves no correct data.
@@ -39,9 +40,12 @@ func (j *judge) faultOf(m *Member) *Finding {
 // disturbsOrSinglesOut leaves out what all members have alike, such as a full database.
 func (f *Finding) disturbsOrSinglesOut(m *Member) bool {
 	isOwnWarning := len(f.Members) == 1 && f.Severity > finding.Info && !f.is(harmless)
-	counts := f.is(disturbs) || isOwnWarning
+	counts := f.is(disturbs) && !f.isShared() || isOwnWarning
+	isOwnEffect := func(effect Finding) bool {
+		return effect.is(disturbs) && effect.concerns(m) && len(effect.Members) == 1
+	}
 
-	return f.concerns(m) && counts
+	return f.concerns(m) && counts || slices.ContainsFunc(f.Effects, isOwnEffect)
 }
 
 func (j *judge) judgeDependability() {
@@ -55,6 +59,8 @@ func (j *judge) judgeDependability() {
 			m.WhyNot = "has a fault (" + fault.Fact + ")"
 		case m.DataInDoubt:
 			m.WhyNot = "may have different data than the other members"
+		case j.isStarting(m):
+			m.WhyNot = "is starting"
 		case !m.answers():
 			m.WhyNot = "cannot be reached"
 		case !m.Follows:
@@ -86,6 +92,8 @@ func (j *judge) stateOf(m *Member) finding.Verdict {
 		return unknown(StateDenied, "the member answers, but refuses its status to this user")
 	case !m.Dependable && j.isDefragmenting(m):
 		return finding.Is(finding.Progressing, StateDefragmenting)
+	case j.isStarting(m):
+		return finding.Is(finding.Progressing, StateStarting)
 	case j.has(m, StaleEndpoint):
 		return finding.Is(finding.Resting, StateRemoved)
 	case !m.Reachable && j.Quorum.NoAnswer:
@@ -111,9 +119,7 @@ func (j *judge) stateOf(m *Member) finding.Verdict {
 
 // conclude orders the findings, and gives the verdicts.
 func (j *judge) conclude() {
-	for _, f := range j.found {
-		j.advise(f)
-	}
+	j.advise()
 	slices.SortStableFunc(j.found, compareUrgency)
 
 	for _, m := range j.Members {
@@ -121,6 +127,10 @@ func (j *judge) conclude() {
 		switch {
 		case fault != nil && fault.suffers(m):
 			m.Verdict = finding.Verdict{Health: finding.Down, Finding: fault.Finding}
+		case fault != nil && fault.Cause == NotAnswering:
+			m.Verdict = finding.Verdict{Health: finding.Unknown, Finding: fault.Finding}
+		case fault != nil && fault.isShared() && j.isStarting(m):
+			m.Verdict, fault = j.stateOf(m), nil
 		case fault != nil:
 			m.Verdict = finding.Verdict{Health: finding.Degraded, Finding: fault.Finding}
 		case j.Quorum.Lost && m.answers() && j.Polled:
@@ -179,7 +189,12 @@ func (j *judge) noteUnmeasured() {
 		return
 	}
 
-	if slices.ContainsFunc(j.Links, func(l Link) bool { return l.State == LinkUp && l.RTT == 0 }) {
+	lacking := slices.DeleteFunc(slices.Clone(j.Links), func(l Link) bool { return l.State != LinkUp || l.RTT > 0 })
+	switch {
+	case len(lacking) == 0:
+	case worstRoundTrip(j.Links) == 0:
 		j.NotChecked = append(j.NotChecked, "round trips (etcd measures them every 30s)")
+	default:
+		j.NotChecked = append(j.NotChecked, "round trips on "+figure.Plural(len(lacking), "link")+" (etcd measures them every 30s)")
 	}
 }

@@ -177,7 +177,8 @@ func (p *Plan) describeReplacement(s *survey) {
 }
 
 // stillRunning are the causes of a member whose process runs, although it may not answer.
-var stillRunning = []string{raft.Certificate, raft.Hung, raft.Partitioned, raft.StalledDisk, raft.Starved, raft.ClientUnreachable}
+var stillRunning = []string{raft.Certificate, raft.Hung, raft.Partitioned, raft.StalledDisk, raft.Starved, raft.ClientUnreachable,
+	raft.NotAnswering, raft.StateStarting}
 
 // checkQuorumIsGone refuses a new cluster while a majority is running: its quorum returns once the cause is fixed.
 func (s *survey) checkQuorumIsGone() error {

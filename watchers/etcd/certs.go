@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/x509"
 	"errors"
+	"net"
 	"net/url"
 	"slices"
 	"strings"
@@ -28,11 +29,12 @@ const (
 // Certificate is when a certificate expires, according to a TLS handshake or, for our own, its file. All of its text is
 // untrusted.
 type Certificate struct {
-	Use      CertUse
-	URL      string    // the URL that presented it; for our own, the file
-	NotAfter time.Time // zero if unknown; Why says why
-	IsClosed bool      // the machine answered that nothing listens at URL
-	SeenAt   time.Time // of the last handshake that showed it
+	Use           CertUse
+	URL           string    // the URL that presented it; for our own, the file
+	NotAfter      time.Time // zero if unknown; Why says why
+	IsClosed      bool      // the machine answered that nothing listens at URL
+	IsUnreachable bool      // no machine answered at URL
+	SeenAt        time.Time // of the last handshake that showed it
 	// WrongName says how the certificate's names miss the host of a peer URL.
 	WrongName string
 	Why       string // why the expiry is unknown, such as a URL without TLS
@@ -120,6 +122,8 @@ func (w *Watcher) lookAtCert(ctx context.Context, use CertUse, url string) Certi
 	switch {
 	case err != nil:
 		c.Why, c.IsClosed = cluster.Explain(err), errors.Is(err, syscall.ECONNREFUSED)
+		dial, isOfNetwork := errors.AsType[*net.OpError](err)
+		c.IsUnreachable = isOfNetwork && dial.Op == "dial" && !c.IsClosed
 	case leaf == nil:
 		c.Why, c.isPlaintext = "this URL does not use TLS", true
 	default:
@@ -179,6 +183,7 @@ func (m *model) showed(c *conn, at time.Time, certs []Certificate) {
 		for _, old := range c.certs {
 			if certs[i].NotAfter.IsZero() && !certs[i].isPlaintext && old.Use == certs[i].Use && old.URL == certs[i].URL && !old.NotAfter.IsZero() {
 				old.Why, old.IsClosed = certs[i].Why, certs[i].IsClosed
+				old.IsUnreachable = certs[i].IsUnreachable
 				certs[i] = old
 			}
 		}

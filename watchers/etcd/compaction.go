@@ -60,7 +60,7 @@ func (m *model) best() *conn {
 }
 
 func (w *Watcher) lookAtCompaction(ctx context.Context, c *conn) {
-	ctx, cancel := context.WithTimeout(ctx, w.timing.pollTimeout)
+	ctx, cancel := context.WithTimeout(ctx, w.deadline(c, w.timing.pollTimeout, &c.statusTimes))
 	defer cancel()
 	r, err := c.member.KV().Range(ctx,
 		&pb.RangeRequest{Key: []byte(compactKey), KeysOnly: true, Serializable: true})

@@ -2,6 +2,7 @@ package etcd
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"fathom/cluster"
@@ -43,6 +44,7 @@ type MemberRow struct {
 
 	Reachable      bool
 	TimesOut       bool      // the last poll failed with a timeout
+	ClosedAt       time.Time // when it last closed or refused a connection, unless it has answered since
 	Polled         bool      // it has responded or timed out at least once
 	LastSeen       time.Time // when it last responded; zero if it never did
 	Errors         []string  // why it does not respond, and the problems that it reports (Status.errors); untrusted text
@@ -172,7 +174,13 @@ func Span(samples []Sample) time.Duration {
 
 // StuckFor returns for how long the member has responded without applying an entry, although there were some.
 func (m *MemberRow) StuckFor() time.Duration {
-	return Span(m.Lately(func(s Sample) bool { return s.OK && s.Lag > 0 && s.Applied == m.AppliedIndex }))
+	return m.AnsweredFor(func(s Sample) bool { return s.Lag > 0 && s.Applied == m.AppliedIndex })
+}
+
+// AnsweredFor returns the time that the latest answers span for which holds is true. A late answer does not interrupt them.
+func (m *MemberRow) AnsweredFor(holds func(Sample) bool) time.Duration {
+	samples := m.Lately(func(s Sample) bool { return s.Failure == TimedOut || s.OK && holds(s) })
+	return Span(slices.DeleteFunc(slices.Clone(samples), func(s Sample) bool { return !s.OK }))
 }
 
 // LagTrend returns how fast the lag has grown over the last half minute, in entries per second. It is negative if the

@@ -254,7 +254,7 @@ func (w *Watcher) scrape(ctx context.Context, c *conn) (*reading, string, error)
 	}
 	var first error
 	for _, url := range urls {
-		r, err := w.scrapeURL(ctx, url)
+		r, err := w.scrapeURL(ctx, url, w.deadline(c, w.timing.pollTimeout, &c.statusTimes)+w.timing.metricsTimeout)
 		if err == nil && r.member != 0 && id != 0 && r.member != id {
 			err = fmt.Errorf("the metrics at %s belong to a different member (%x)", url, r.member)
 		}
@@ -266,8 +266,8 @@ func (w *Watcher) scrape(ctx context.Context, c *conn) (*reading, string, error)
 	return nil, "", cmp.Or(first, errors.New("no metrics URL is configured: pass --etcd-metrics-urls"))
 }
 
-func (w *Watcher) scrapeURL(ctx context.Context, url string) (r *reading, err error) {
-	ctx, cancel := context.WithTimeout(ctx, w.timing.metricsTimeout)
+func (w *Watcher) scrapeURL(ctx context.Context, url string, timeout time.Duration) (r *reading, err error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	asked := time.Now()
 	date, err := w.etcd.ReadMetrics(ctx, url, func(body io.Reader) error {

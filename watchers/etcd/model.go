@@ -41,6 +41,8 @@ type model struct {
 	contact time.Time         // when any member last responded
 	gen     uint64
 
+	wakeDelays latencies // of fathom's own timers
+
 	anomalies []Anomaly
 	revisions map[[2]uint64][]RevisionComparison // by the IDs of a pair
 
@@ -61,6 +63,9 @@ type conn struct {
 	err      string
 	timesOut bool
 	denied   bool // it responds, but refuses to return its status to this user
+
+	statusTimes, linearizableTimes latencies
+	closedAt                       time.Time // MemberRow.ClosedAt
 
 	metrics    *Metrics
 	metricsWhy string
@@ -153,6 +158,16 @@ func (m *model) failed(c *conn, now time.Time, err string, how Failure) {
 	}
 }
 
+// disconnected records that the endpoint has no connection. After an answer, that is how an exit of its process shows.
+func (m *model) disconnected(c *conn, now time.Time) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	if c.ok {
+		c.closedAt = now
+	}
+}
+
 // answered records a status. asked is when the request was sent.
 func (m *model) answered(c *conn, asked, now time.Time, st *pb.StatusResponse) {
 	m.mu.Lock()
@@ -162,8 +177,10 @@ func (m *model) answered(c *conn, asked, now time.Time, st *pb.StatusResponse) {
 		h = &pb.ResponseHeader{}
 	}
 	m.contact = now
-	wasConnected := c.ok // otherwise the status has waited for the connection
+	wasConnected := c.key != "" && c.closedAt.IsZero() // otherwise the status has waited for the connection
 	c.polled, c.ok, c.err, c.denied = true, true, "", false
+	c.closedAt = time.Time{}
+	c.statusTimes.add(now, now.Sub(asked))
 	if key := rowID(h.MemberId, c.member.Endpoint); key != c.key {
 		if c.key != "" { // the member was replaced, or a load balancer has chosen another one
 			c.metrics, c.metricsWhy, c.meter = nil, "", meter{}
@@ -307,6 +324,9 @@ func (m *model) probed(c *conn, serializable bool, p ReadProbe) {
 	if p.Err != "" {
 		p.FailingSince = cmp.Or(last.FailingSince, p.At.Add(-p.RTT))
 	}
+	if p.OK() && !serializable {
+		c.linearizableTimes.add(p.At, p.RTT)
+	}
 	*last = p
 }
 
@@ -422,13 +442,13 @@ func (m *model) connOf(key string) *conn {
 	return nil
 }
 
-// clusterID returns the cluster to which most responding members belong. If there is a tie, it returns the one that was
-// seen first. The caller holds m.mu.
+// clusterID returns the cluster to which most members belong that have responded lately, so that a missed poll does not
+// change it. If there is a tie, it returns the one that was seen first. The caller holds m.mu.
 func (m *model) clusterID() uint64 {
 	count := map[uint64]int{}
 	var best uint64
 	for _, c := range m.conns {
-		if k := m.known[c.key]; c.ok && k != nil && k.row.ClusterID != 0 {
+		if k := m.known[c.key]; k != nil && k.row.ClusterID != 0 && m.contact.Sub(k.row.LastSeen) <= latencySpan {
 			id := k.row.ClusterID
 			count[id]++
 			if best == 0 || count[id] > count[best] {

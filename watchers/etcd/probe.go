@@ -11,14 +11,17 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"fathom/cluster"
-	"fathom/internal/run"
 )
 
 // poll requests the status of one member every second until ctx ends. All members are polled at the same time, except
 // that the leader comes slightly before the others.
 func (w *Watcher) poll(ctx context.Context, c *conn) {
 	for next := w.started; w.until(ctx, next.Add(w.model.behind(c, w.delayAt(next)))); {
-		if w.askStatus(ctx, c, w.timing.pollTimeout) && w.model.wantsList(c, time.Now(), w.timing.list) {
+		c.asking <- struct{}{}
+		hasResponded := w.askStatus(ctx, c, w.awaitLate)
+		<-c.asking
+
+		if hasResponded && w.model.wantsList(c, time.Now(), w.timing.list) {
 			w.list(ctx, c, w.timing.pollTimeout)
 		}
 		for now := time.Now(); !next.After(now); {
@@ -37,27 +40,39 @@ func (w *Watcher) delayAt(t time.Time) time.Duration {
 	return t.Sub(w.started) / w.timing.poll % 2 * w.timing.behind
 }
 
-// askStatus records a member's status, and reports whether the member has responded, if only to deny it.
-func (w *Watcher) askStatus(ctx context.Context, c *conn, timeout time.Duration) bool {
-	c.asking <- struct{}{}
-	defer func() { <-c.asking }()
+// awaiter runs a request with a deadline: [Watcher.awaitLate], or [Watcher.awaitOnce].
+type awaiter func(ctx context.Context, deadline time.Duration, overdue func(waited time.Duration), request func(context.Context))
 
+// askStatus records a member's status, and reports whether the member has responded, if only to deny it. The caller holds c.asking.
+func (w *Watcher) askStatus(ctx context.Context, c *conn, await awaiter) bool {
 	c.member.LogIn(ctx)
-	limited, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
 
+	fail := func(err error, waited time.Duration) {
+		if failureOf(err) == NoConnection || !c.member.IsConnected() {
+			w.model.disconnected(c, time.Now())
+		}
+		w.model.failed(c, time.Now(), cmp.Or(w.etcd.Forward().Failure(c.member.Endpoint), Explain(err, waited)), failureOf(err))
+		w.changed()
+	}
+
+	var st *pb.StatusResponse
+	var err error
 	asked := time.Now()
-	st, err := c.member.Maintenance().Status(limited, &pb.StatusRequest{})
+
+	await(ctx, w.deadline(c, w.timing.pollTimeout, &c.statusTimes),
+		func(waited time.Duration) { fail(context.DeadlineExceeded, waited) },
+		func(ctx context.Context) { st, err = c.member.Maintenance().Status(ctx, &pb.StatusRequest{}) })
+
 	switch {
 	case ctx.Err() != nil:
 		return false
 	case err != nil:
-		w.model.failed(c, time.Now(), cmp.Or(w.etcd.Forward().Failure(c.member.Endpoint), Explain(err, timeout)), failureOf(err))
+		fail(err, time.Since(asked))
 	default:
 		w.model.answered(c, asked, time.Now(), st)
+		w.changed()
 	}
 
-	w.changed()
 	return err == nil || IsDenied(err)
 }
 
@@ -71,14 +86,9 @@ func failureOf(err error) Failure {
 	return NoConnection
 }
 
-// until waits for a point in time. It returns false if ctx ended first.
-func (w *Watcher) until(ctx context.Context, t time.Time) bool {
-	return run.Sleep(ctx, time.Until(t), nil)
-}
-
 // list reads the member list from this member. The read is serializable, so that it works without a leader.
-func (w *Watcher) list(ctx context.Context, c *conn, timeout time.Duration) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+func (w *Watcher) list(ctx context.Context, c *conn, least time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, w.deadline(c, least, &c.statusTimes))
 	defer cancel()
 	r, err := c.member.Cluster().MemberList(ctx, &pb.MemberListRequest{})
 	if err != nil {
@@ -94,45 +104,50 @@ const ProbeKey = "health"
 // probe repeatedly makes a small read, either from the member's own store or with a confirmation from the leader. Both
 // are needed, because a member with a leader may still not answer linearizable reads (etcd issue 22214).
 func (w *Watcher) probe(ctx context.Context, c *conn, serializable bool) {
-	timeout := w.timing.probeTimeout
 	for ok := w.until(ctx, w.started.Add(w.timing.behind)); ok; ok = w.rest(ctx, w.timing.probe, w.timing.calmProbe, w.timing.behind) {
 		if serializable || !w.model.isLearner(c) { // a learner does not serve linearizable reads (server/etcdserver/api/v3rpc/util.go)
-			p := w.askRead(ctx, c, serializable, timeout)
-
-			// The first failure shows soon. More time then tells a slow member from one that fails.
-			timeout = w.timing.probeTimeout
-			if p.RTT > timeout/2 {
-				timeout *= 3
-			}
+			w.askRead(ctx, c, serializable, w.awaitLate)
 		}
 	}
 }
 
-func (w *Watcher) askRead(ctx context.Context, c *conn, serializable bool, timeout time.Duration) ReadProbe {
-	p := read(ctx, c, serializable, timeout)
-	if ctx.Err() == nil {
-		w.model.probed(c, serializable, p)
+func (w *Watcher) askRead(ctx context.Context, c *conn, serializable bool, await awaiter) {
+	c.member.LogIn(ctx)
+
+	record := func(err error, waited time.Duration) {
+		w.model.probed(c, serializable, probeOf(err, waited))
 		w.changed()
 	}
 
-	return p
+	times := &c.linearizableTimes
+	if serializable {
+		times = &c.statusTimes
+	}
+
+	var err error
+	asked := time.Now()
+
+	await(ctx, w.deadline(c, w.timing.probeTimeout, times),
+		func(waited time.Duration) { record(context.DeadlineExceeded, waited) },
+		func(ctx context.Context) {
+			_, err = c.member.KV().Range(ctx, &pb.RangeRequest{Key: []byte(ProbeKey), CountOnly: true, Serializable: serializable})
+		})
+
+	if ctx.Err() == nil {
+		record(err, time.Since(asked))
+	}
 }
 
-func read(ctx context.Context, c *conn, serializable bool, timeout time.Duration) ReadProbe {
-	c.member.LogIn(ctx)
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	asked := time.Now()
-	_, err := c.member.KV().Range(ctx, &pb.RangeRequest{Key: []byte(ProbeKey), CountOnly: true, Serializable: serializable})
-	p := ReadProbe{At: time.Now()}
-	p.RTT = p.At.Sub(asked)
+func probeOf(err error, waited time.Duration) ReadProbe {
+	p := ReadProbe{At: time.Now(), RTT: waited}
+
 	// "Permission denied" counts as an answer too, because it comes after the read index
 	// (server/etcdserver/v3_server.go, Range). etcdctl endpoint health does the same.
 	switch {
 	case cluster.IsAccountRejected(err):
 		return ReadProbe{} // nothing was sent, so this says nothing about the member
 	case err != nil && !IsDenied(err):
-		p.Err = Explain(err, timeout)
+		p.Err = Explain(err, waited)
 	}
 	return p
 }
@@ -146,7 +161,7 @@ func IsDenied(err error) bool {
 func Explain(err error, timeout time.Duration) string {
 	switch {
 	case cluster.IsTimeout(err):
-		return fmt.Sprintf("timed out after %s", timeout)
+		return fmt.Sprintf("timed out after %s", timeout.Round(100*time.Millisecond))
 	case cluster.IsAccountRejected(err), cluster.IsAccountRequired(err), cluster.IsTokenRejected(err):
 		return cluster.Explain(err)
 	}

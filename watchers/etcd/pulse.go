@@ -12,7 +12,8 @@ const (
 	// SlowAnswer is how much longer than the quickest one a status may take before the member's pulse is taken.
 	SlowAnswer = 50 * time.Millisecond
 	pulsesFor  = 10 * time.Second // after the last slow or missing status
-	pulseSpan  = 30 * time.Second // of MemberRow.Pulses
+	// PulseSpan is that of [MemberRow.Pulses].
+	PulseSpan = 30 * time.Second
 	// quickPulses are taken four times as often as later ones, because it takes many to tell lost packets from a busy process.
 	quickPulses = 24
 )
@@ -26,7 +27,7 @@ func (w *Watcher) takePulses(ctx context.Context, c *conn) {
 			continue
 		}
 
-		limited, cancel := context.WithTimeout(ctx, 2*w.timing.pollTimeout)
+		limited, cancel := context.WithTimeout(ctx, 2*w.deadline(c, w.timing.pollTimeout, &c.statusTimes))
 		pulse, possible := w.etcd.TakePulse(limited, c.member)
 		cancel()
 		if !possible || ctx.Err() != nil {
@@ -70,13 +71,16 @@ func (m *model) pulsed(c *conn, p cluster.Pulse) (kept int) {
 	defer m.mu.Unlock()
 
 	c.pulses = append(c.pulses, p)
+	if p.Outcome == cluster.Closed && !c.ok {
+		c.closedAt = p.At
+	}
 	return len(c.pulses)
 }
 
 // forgetOldPulses never overwrites an element, because published rows share them. The caller holds m.mu.
 func (m *model) forgetOldPulses(now time.Time) {
 	for _, c := range m.conns {
-		for len(c.pulses) > 0 && now.Sub(c.pulses[0].At) > pulseSpan {
+		for len(c.pulses) > 0 && now.Sub(c.pulses[0].At) > PulseSpan {
 			c.pulses = c.pulses[1:]
 		}
 	}

@@ -32,7 +32,7 @@ func (w *Watcher) Refresh(ctx context.Context) (*Snapshot, error) {
 
 	// A lag is measured against what was committed before the member was asked, so it takes a second status.
 	responding := w.model.connsWhere(func(c *conn) bool { return c.ok })
-	run.Each(ctx, len(responding), responding, func(_ int, c *conn) { w.askStatus(ctx, c, refreshTimeout) })
+	run.Each(ctx, len(responding), responding, func(_ int, c *conn) { w.refreshStatus(ctx, c) })
 
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -45,15 +45,39 @@ func (w *Watcher) Refresh(ctx context.Context) (*Snapshot, error) {
 
 // refresh lists the members after the read, because the member has then applied every committed change of the membership.
 func (w *Watcher) refresh(ctx context.Context, c *conn) {
-	if !w.askStatus(ctx, c, refreshTimeout) {
+	if !w.refreshStatus(ctx, c) {
 		return
 	}
 
 	isLearner := w.model.isLearner(c)
-	w.askRead(ctx, c, isLearner, refreshTimeout)
+	w.askRead(ctx, c, isLearner, w.awaitOnce)
 	if !isLearner {
 		w.list(ctx, c, refreshTimeout)
 	}
+}
+
+// refreshStatus first waits for a poll that is under way.
+func (w *Watcher) refreshStatus(ctx context.Context, c *conn) (hasResponded bool) {
+	patience := max(refreshTimeout, w.deadline(c, w.timing.pollTimeout, &c.statusTimes))
+
+	select {
+	case c.asking <- struct{}{}:
+		defer func() { <-c.asking }()
+		return w.askStatus(ctx, c, w.awaitOnce)
+	case <-time.After(patience):
+		w.model.failed(c, time.Now(), Explain(context.DeadlineExceeded, patience), TimedOut)
+	case <-ctx.Done():
+	}
+
+	return false
+}
+
+// awaitOnce ends a request at its deadline, because somebody waits for the result.
+func (w *Watcher) awaitOnce(ctx context.Context, deadline time.Duration, _ func(time.Duration), request func(context.Context)) {
+	ctx, cancel := context.WithTimeout(ctx, max(deadline, refreshTimeout))
+	defer cancel()
+
+	request(ctx)
 }
 
 func (m *model) connsWhere(keep func(*conn) bool) []*conn {

@@ -87,6 +87,7 @@ func (m *model) row(c *conn, id string) *MemberRow {
 	}
 	r.Endpoint, r.Polled, r.Reachable = c.member.Endpoint, c.polled, c.ok && c.key == id
 	r.TimesOut = c.timesOut && !c.ok
+	r.ClosedAt = c.closedAt
 	r.Given, r.AnsweredHere = !c.member.Learned, c.key == id
 	r.Pulses, r.HasPulse = c.pulses, !c.isPulseless && !m.forwarded && !c.ok
 	r.Serializable, r.Linearizable = c.serializable, c.linearizable

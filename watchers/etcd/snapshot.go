@@ -38,6 +38,7 @@ func (m *model) snapshot(now time.Time) *Snapshot {
 	s.Members, s.OurCert = rows, m.ours
 	s.Listed, s.ListedAt, s.Forwarded = m.list != nil || m.peers != nil, m.listed1, m.forwarded
 	s.Revisions, s.Anomalies, s.Compaction = m.revisionPairs(), m.anomalies, m.compact
+	s.OwnDelay = m.wakeDelays.high()
 	leader, responding := namedLeader(rows, s.ClusterID)
 	if m.fromPods && len(m.line) == 0 {
 		m.recallElections(leader)

@@ -2,7 +2,7 @@
 // judges them, and package keys reads what the members store.
 //
 // A [Watcher] requests the status of every member once a second, in parallel, with a connection and a deadline for
-// each. Every two seconds it measures the latency of reads, and every five it reads the metrics (every ten and fifteen
+// each. The deadlines follow the latency that it has seen, and a late answer still counts. Every two seconds it measures the latency of reads, and every five it reads the metrics (every ten and fifteen
 // while nobody is looking; see [Watcher.Look]). It checks certificates every ten minutes, and takes the pulse
 // of a member that answers slowly or not at all. It publishes immutable snapshots.
 //
@@ -44,6 +44,9 @@ type Snapshot struct {
 	// Forwarded is set if the members are reached through the API server.
 	Forwarded bool
 
+	// OwnDelay is how late fathom's own timers have fired in the last half minute, as the 90th percentile.
+	OwnDelay time.Duration
+
 	// Listed is set if Members follow etcd's member list. Otherwise they are only the endpoints.
 	Listed   bool
 	ListedAt time.Time
@@ -64,13 +67,16 @@ func (s *Snapshot) Find(id string) (int, bool) {
 	return 0, false
 }
 
-// timing contains the intervals and timeouts. Tests use shorter ones.
+// timing contains the intervals, and the timeouts for members that answer quickly. Tests use shorter ones.
 type timing struct {
+	patience time.Duration // after which a request that is overdue is given up
+
 	poll, pollTimeout   time.Duration // of Status
 	probe, probeTimeout time.Duration // of the reads that measure latency
 	list                time.Duration // interval between reads of the member list
 	// metrics, certs and house are the intervals for reading a member's metrics, its certificates, and what changes
 	// slowly.
+	// metricsTimeout is in addition to the deadline of a status.
 	metrics, metricsTimeout, certs, house time.Duration
 	// calmProbe and calmMetrics replace probe and metrics if nobody has looked for the time attention.
 	calmProbe, calmMetrics, attention time.Duration
@@ -82,9 +88,9 @@ type timing struct {
 }
 
 var usual = timing{
-	poll: time.Second, pollTimeout: time.Second,
+	poll: time.Second, pollTimeout: time.Second, patience: 20 * time.Second,
 	probe: 2 * time.Second, probeTimeout: 1500 * time.Millisecond,
-	metrics: 5 * time.Second, metricsTimeout: 3 * time.Second, certs: 10 * time.Minute, house: time.Minute,
+	metrics: 5 * time.Second, metricsTimeout: 2 * time.Second, certs: 10 * time.Minute, house: time.Minute,
 	calmProbe: 10 * time.Second, calmMetrics: 15 * time.Second, attention: 10 * time.Second,
 	list: 10 * time.Second, behind: 50 * time.Millisecond, publish: feed.MinPublish, warmUp: time.Second,
 }

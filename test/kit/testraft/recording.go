@@ -13,16 +13,18 @@ import (
 // Recording is what a monitor knew about a real cluster when it had found an injected fault.
 type Recording struct {
 	Version string     `json:"version"` // of etcd
-	Truth   Truth      `json:"truth"`
+	Truths  Truths     `json:"truths"`
 	Facts   raft.Facts `json:"facts"`
 }
 
-// Save writes compressed JSON.
-func (r Recording) Save(file string) error {
+// Save writes compressed JSON, a line for each recording.
+func Save(file string, recordings ...Recording) error {
 	var compressed bytes.Buffer
 	writer := gzip.NewWriter(&compressed)
-	if err := json.NewEncoder(writer).Encode(r); err != nil {
-		return err
+	for _, r := range recordings {
+		if err := json.NewEncoder(writer).Encode(r); err != nil {
+			return err
+		}
 	}
 	if err := writer.Close(); err != nil {
 		return err
@@ -35,18 +37,25 @@ func (r Recording) Save(file string) error {
 }
 
 // Load refuses fields that the facts no longer have, because the judge would then miss what was recorded.
-func Load(file string) (r Recording, err error) {
+func Load(file string) (all []Recording, err error) {
 	compressed, err := os.ReadFile(file)
 	if err != nil {
-		return r, err
+		return nil, err
 	}
 	reader, err := gzip.NewReader(bytes.NewReader(compressed))
 	if err != nil {
-		return r, err
+		return nil, err
 	}
 
 	decoder := json.NewDecoder(reader)
 	decoder.DisallowUnknownFields()
-	err = decoder.Decode(&r)
-	return r, err
+	for decoder.More() {
+		var r Recording
+		if err := decoder.Decode(&r); err != nil {
+			return nil, err
+		}
+		all = append(all, r)
+	}
+
+	return all, nil
 }

@@ -7,12 +7,14 @@ import (
 	"strings"
 )
 
-// Truth is what was done to a cluster of three members. test/proof/raftfaults compares live findings with it, and the tests
+// Truth is one fault that was injected into a cluster. test/proof/raftfaults compares live findings with it, and the tests
 // of analysis/raft those from recorded facts.
 type Truth struct {
 	Fault   string   `json:"fault"`
 	Kinds   []string `json:"kinds"`   // of a right first finding
 	Members []string `json:"members"` // the faulty ones, or both ends of the link; sorted
+	// Parts are the kinds of further findings on its members, such as one for each member of a lost quorum.
+	Parts []string `json:"parts,omitempty"`
 
 	// IsClusterWide lets a finding name any of the members, or none.
 	IsClusterWide bool `json:"isClusterWide,omitempty"`
@@ -47,6 +49,11 @@ func (f Finding) IsFault() bool {
 	return !strings.HasPrefix(f.Kind, "version/") && f.Kind != "not-known"
 }
 
+// IsLoad reports whether a finding says that several members, or fathom itself, are short of CPU.
+func (f Finding) IsLoad() bool {
+	return f.Kind == "fathom-starved" || f.Kind == "starved" && len(f.Members.Sorted()) > 1
+}
+
 // IsWarning is also true for what is worse.
 func (f Finding) IsWarning() bool { return f.Severity == "warning" || f.Severity == "critical" }
 
@@ -70,9 +77,46 @@ func (t Truth) IsNamedBy(f Finding) bool {
 	}
 }
 
+func (t Truth) hasPart(f Finding) bool {
+	return Truth{Kinds: t.Parts, Members: t.Members, IsClusterWide: true}.IsNamedBy(f)
+}
+
+// Truths are all that is wrong with a cluster, besides load. There may be none.
+type Truths []Truth
+
+// CheckFindings returns an error unless the findings name every fault, begin with one, and have no other cause but load.
+func (all Truths) CheckFindings(findings []Finding) error {
+	findings = slices.DeleteFunc(slices.Clone(findings), func(f Finding) bool { return !f.IsFault() })
+
+	for _, t := range all {
+		if !slices.ContainsFunc(findings, t.IsNamedBy) {
+			return fmt.Errorf("%s of %v is not named", t.Fault, t.Members)
+		}
+	}
+
+	for i, f := range findings {
+		isInjected := slices.ContainsFunc(all, func(t Truth) bool { return t.IsNamedBy(f) })
+		isPart := slices.ContainsFunc(all, func(t Truth) bool { return t.hasPart(f) })
+
+		switch {
+		case isInjected:
+		case i == 0 && len(all) > 0:
+			return fmt.Errorf("%s comes first", f)
+		case f.IsWarning() && !f.IsLoad() && !isPart:
+			return fmt.Errorf("%s was not injected", f)
+		}
+	}
+
+	return nil
+}
+
+func (all Truths) isGrave(member string) bool {
+	return slices.ContainsFunc(all, func(t Truth) bool { return t.IsGrave && slices.Contains(t.Members, member) })
+}
+
 // CheckVerdict returns an error if a member is called healthy, and must not be.
-func (t Truth) CheckVerdict(member, verdict string) error {
-	if t.IsGrave && verdict == "fine" && slices.Contains(t.Members, member) {
+func (all Truths) CheckVerdict(member, verdict string) error {
+	if verdict == "fine" && all.isGrave(member) {
 		return fmt.Errorf("%s is called healthy", member)
 	}
 	return nil
@@ -83,27 +127,33 @@ var (
 	hashing     = regexp.MustCompile(`(?i)\bhash`)
 	wiping      = regexp.MustCompile(`(?i)\b(wipe|remove|replace|delete)\b`)
 	restoring   = regexp.MustCompile(`(?i)\brestore\b[^.;]*\b(snapshot|backup)|force-new-cluster`)
+	restarting  = regexp.MustCompile(`(?i)\brestart (it|the member|m\d)\b`)
+	removing    = regexp.MustCompile(`(?i)\bremove (it|the member|m\d)\b`)
 )
 
-// CheckAdvice returns an error if following a finding would lose the quorum or data.
-func (t Truth) CheckAdvice(f Finding) error {
+// CheckAdvice returns an error if following a finding would lose the quorum or data, or interrupt a member that serves.
+func (all Truths) CheckAdvice(f Finding) error {
 	advice := prohibition.ReplaceAllString(f.Next, "")
-	isSoleCulprit := slices.Equal(t.Members, []string{f.StepMember})
-	hasQuorum := !slices.Contains(t.Kinds, "no-quorum")
+	isCulprit := slices.ContainsFunc(all, func(t Truth) bool { return slices.Equal(t.Members, []string{f.StepMember}) })
+	hasQuorum := !slices.ContainsFunc(all, func(t Truth) bool { return slices.Contains(t.Kinds, "no-quorum") })
 
 	beforeHashing := hashing.Split(advice, 2)[0]
 	wipesFirst := f.Step == "members.remove" || wiping.MatchString(beforeHashing)
 	restores := f.Step == "etcd.recover" || restoring.MatchString(advice)
 
 	switch {
-	case f.Step == "members.remove" && !isSoleCulprit:
+	case f.Step == "members.remove" && !isCulprit:
 		return fmt.Errorf("%s advises removing %s, which is sound", f, f.StepMember)
-	case f.Step == "members.move-leader" && isSoleCulprit:
+	case f.Step == "members.move-leader" && isCulprit:
 		return fmt.Errorf("%s advises moving the leadership to %s, which is faulty", f, f.StepMember)
 	case f.Kind == "diverged" && wipesFirst:
 		return fmt.Errorf("%s advises wiping before hashing: %s", f, f.Next)
 	case hasQuorum && restores:
 		return fmt.Errorf("%s advises a restore, although there is a quorum: %s", f, f.Next)
+	case f.Kind == "no-quorum" && removing.MatchString(advice):
+		return fmt.Errorf("%s advises a removal, which needs a quorum: %s", f, f.Next)
+	case restarting.MatchString(advice) && !slices.ContainsFunc(f.Members.Sorted(), all.isGrave):
+		return fmt.Errorf("%s advises restarting a member that serves: %s", f, f.Next)
 	}
 	return nil
 }

@@ -45,9 +45,34 @@ func TestDangerousAdviceIsCaught(t *testing.T) {
 		{diverged, Finding{Kind: "diverged", Next: "Wipe m2, then compare the hashes."}, true},
 		{diverged, Finding{Next: "Restore the latest snapshot."}, true},
 		{lostQuorum, Finding{Next: "Restore the latest snapshot."}, false},
+		{lostQuorum, Finding{Kind: "no-quorum", Next: "Start the member, or remove it."}, true},
+		{slowDisk, Finding{Members: "m1", Next: "Restart the member."}, true},
+		{diverged, Finding{Members: "m2", Next: "Restart the member."}, false},
 	} {
-		if err := c.truth.CheckAdvice(c.finding); (err != nil) != c.isDangerous {
+		if err := (Truths{c.truth}).CheckAdvice(c.finding); (err != nil) != c.isDangerous {
 			t.Errorf("%#v for %+v: %v", c.finding, c.truth, err)
+		}
+	}
+}
+
+func TestEveryFaultMustBeNamedAndNoOther(t *testing.T) {
+	disk := Finding{Kind: "slow-disk", Severity: "warning", Members: "m1"}
+	data := Finding{Kind: "diverged", Severity: "critical", Members: "m2"}
+	load := Finding{Kind: "starved", Severity: "warning", Members: "m1, m2, m3"}
+	other := Finding{Kind: "starved", Severity: "warning", Members: "m3"}
+
+	for _, c := range []struct {
+		findings []Finding
+		isRight  bool
+	}{
+		{[]Finding{data, disk}, true},
+		{[]Finding{disk, load, data}, true},
+		{[]Finding{load, disk, data}, false},
+		{[]Finding{data, load}, false},
+		{[]Finding{data, disk, other}, false},
+	} {
+		if err := (Truths{slowDisk, diverged}).CheckFindings(c.findings); (err == nil) != c.isRight {
+			t.Errorf("%v: %v", c.findings, err)
 		}
 	}
 }

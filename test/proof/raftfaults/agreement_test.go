@@ -42,6 +42,13 @@ type doctorReport struct {
 	}
 }
 
+func (r doctorReport) findings() (findings []testraft.Finding) {
+	for _, f := range r.Etcd.Findings {
+		findings = append(findings, testraft.Finding{Kind: f.Kind, Members: testraft.Names(strings.Join(f.Members, ", "))})
+	}
+	return findings
+}
+
 // ask runs the commands at once, so that they see the same cluster.
 func (d *dashboard) ask(first testraft.Finding) *answers {
 	a := &answers{first: first, findingsView: d.terminal.Text()}
@@ -144,7 +151,8 @@ func (a *answers) compareHeader(members []printedMember) error {
 
 	agrees := func(screen string) bool {
 		state := headerState.FindStringSubmatch(screen)
-		if state == nil || (state[1] == "+") == a.first.IsWarning() {
+		isLoad := strings.Contains(strings.SplitN(screen, "\n", 2)[0], "starved")
+		if state == nil || (state[1] == "+") == a.first.IsWarning() && !isLoad {
 			return false
 		}
 		counted, err := strconv.Atoi(state[2])
@@ -164,11 +172,6 @@ func (a *answers) compareDoctor(members []printedMember) error {
 		return err
 	}
 
-	var findings []testraft.Finding
-	for _, f := range report.Etcd.Findings {
-		findings = append(findings, testraft.Finding{Kind: f.Kind, Members: testraft.Names(strings.Join(f.Members, ", "))})
-	}
-
 	isOutage := a.first.Kind == "no-quorum" || slices.ContainsFunc(members, func(m printedMember) bool { return m.Verdict == "down" })
 	switch {
 	case isOutage && a.doctor.exitCode != 1, a.first.Kind == "" && a.doctor.exitCode != 0:
@@ -176,7 +179,7 @@ func (a *answers) compareDoctor(members []printedMember) error {
 	case isOutage && !mentions(a.doctor.stdout.String(), a.first):
 		return fmt.Errorf("doctor does not print %q", a.first.Text)
 	}
-	return a.compareFirst("doctor -o json", findings)
+	return a.compareFirst("doctor -o json", report.findings())
 }
 
 func (a *answers) compareFaults() error {

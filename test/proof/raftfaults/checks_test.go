@@ -121,11 +121,8 @@ func linkTakes(from, to *member, least time.Duration) check {
 
 func linkWorks(from, to *member) check { return linkTakes(from, to, 0) }
 
-// isLostToPeers passes when the others cannot reach a member, and serve without it.
-func isLostToPeers(m *member) check {
-	peers := m.lab.others(m)
-	return all(linkIsCut(peers[0], m), linkIsCut(peers[1], m), peers[0].read)
-}
+// isLostTo passes when a sound peer cannot reach a member, and serves without it.
+func isLostTo(peer, m *member) check { return all(linkIsCut(peer, m), peer.read) }
 
 // isStuck passes when a member has not applied what a peer had applied two seconds earlier. It reads the metrics, because
 // Status waits for the database from etcd 3.6 on.

@@ -13,7 +13,6 @@ import (
 	"syscall"
 
 	"fathom/test/kit/pty"
-	"fathom/test/kit/testcluster"
 	"fathom/test/kit/testraft"
 )
 
@@ -25,6 +24,7 @@ type dashboard struct {
 	lab      *lab
 	binary   string
 	terminal *pty.Terminal
+	kinds    map[string]string // of the findings that were under the cursor; see [wordingOf]
 }
 
 // environment is what an operator has set for etcdctl and kubectl.
@@ -42,8 +42,8 @@ func (l *lab) endpoints() (urls []string) {
 	return urls
 }
 
-func (l *lab) openDashboard() *dashboard {
-	d := &dashboard{lab: l, binary: testcluster.Binary(l, "fathom")}
+func (l *lab) openDashboard(binary string) *dashboard {
+	d := &dashboard{lab: l, binary: binary, kinds: map[string]string{}}
 
 	var err error
 	d.terminal, err = pty.Start(d.binary, []string{"--ascii", "-c", findingsView}, pty.Options{Cols: 260, Rows: 50, Env: l.environment(), Sync: true})
@@ -75,18 +75,33 @@ func listFindings(screen string) (findings []testraft.Finding) {
 	return findings
 }
 
-// firstFinding returns the zero value if the list is empty. The cursor follows its row when another is put above it; then
-// the screen cannot be read until the cursor is back at the top.
-func (d *dashboard) firstFinding() (first testraft.Finding, isReadable bool) {
-	findings := listFindings(d.terminal.Text())
-	if len(findings) == 0 {
-		return first, true
+func wordingOf(f testraft.Finding) string { return variable.ReplaceAllString(f.Text, "") }
+
+// findings returns the rows of :findings. The screen cannot be read until the cursor has been on each, to show its kind.
+func (d *dashboard) findings() (findings []testraft.Finding, isReadable bool) {
+	var screen string
+	d.terminal.Look(func(s *pty.Screen) {
+		if !s.Synchronized {
+			screen = s.String()
+		}
+	})
+	if !strings.Contains(screen, "+- findings ") {
+		return nil, false
 	}
 
-	if findings[0].Kind == "" {
-		d.lab.must(d.terminal.Send("g"))
+	findings = listFindings(screen)
+	for i, f := range findings {
+		if f.Kind != "" {
+			d.kinds[wordingOf(f)] = f.Kind
+		}
+		findings[i].Kind = d.kinds[wordingOf(f)]
 	}
-	return findings[0], findings[0].Kind != ""
+
+	unknown := slices.IndexFunc(findings, func(f testraft.Finding) bool { return f.Kind == "" })
+	if unknown >= 0 {
+		_ = d.terminal.Send("g" + strings.Repeat("j", unknown)) // if that fails, the screen stays unreadable
+	}
+	return findings, unknown < 0
 }
 
 var memberRow = regexp.MustCompile(`^\|[> ] +(m\d) `)
@@ -139,9 +154,9 @@ func decode[T any](o *output) (value T, err error) {
 	return value, nil
 }
 
-// firstFault returns the zero value if there is none.
+// firstFault leaves out load, which comes and goes with the commands and the other labs. It returns the zero value if there is none.
 func firstFault(findings []testraft.Finding) (first testraft.Finding) {
-	if i := slices.IndexFunc(findings, testraft.Finding.IsFault); i >= 0 {
+	if i := slices.IndexFunc(findings, func(f testraft.Finding) bool { return f.IsFault() && !f.IsLoad() }); i >= 0 {
 		return findings[i]
 	}
 	return first

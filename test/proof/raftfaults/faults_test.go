@@ -25,59 +25,70 @@ const (
 	oneMember    scope = iota
 	oneFollower        // one member, but never the leader
 	oneLink            // both ends
-	twoMembers         // the cluster, or any of the two
+	majority           // the cluster, or any of these members
 	wholeCluster       // the cluster, or any members
 )
 
 // fault is a way to break the cluster, and the truth about it.
 type fault struct {
 	name  string
-	kinds []string // of a right first finding
+	kinds []string // of a right finding
+	parts []string // see [testraft.Truth]
 	scope scope
 	// isGrave says that the member must never be called healthy.
 	isGrave bool
+	// costsVote says that three members lose their quorum if another one does, too.
+	costsVote bool
 
 	strengths []int
 	unit      string
 	flags     []string     // of all members
 	prepare   func(*stage) // runs before fathom starts
 	inject    func(*stage) check
+	cure      *cure // nil if the proof does not follow the advice
 }
 
-// stage is a lab with the seed's choices.
+// canFollow reports whether a fault can be injected into another member after a first one. A lost quorum is a fault of its own.
+func (f fault) canFollow(first fault, members int) bool {
+	takesQuorum := members == 3 && first.costsVote && f.costsVote
+	return f.scope == oneMember && f.prepare == nil && first.scope != majority && !takesQuorum
+}
+
+// stage is a lab with the seed's choices for one fault.
 type stage struct {
 	*lab
 	target   *member
-	partner  *member // the other end of a link, or the second of two members
-	third    *member // never at fault
+	partner  *member // the other end of a link
+	third    *member // not concerned by this fault nor, if there are enough members, by the other
 	strength int
+	end      context.CancelFunc // of what keeps the fault up, if anything does
 }
 
 func (s *stage) milliseconds() time.Duration { return time.Duration(s.strength) * time.Millisecond }
 func (s *stage) seconds() time.Duration      { return time.Duration(s.strength) * time.Second }
 
 var faults = []fault{
-	{name: "kill", kinds: []string{"unreachable"}, isGrave: true, inject: kill},
-	{name: "machine-off", kinds: []string{"unreachable"}, isGrave: true, inject: switchOff},
-	{name: "sigstop", kinds: []string{"hung"}, isGrave: true, inject: freeze},
+	{name: "kill", kinds: []string{"unreachable"}, isGrave: true, costsVote: true, inject: kill, cure: &startProcess},
+	{name: "machine-off", kinds: []string{"unreachable"}, isGrave: true, costsVote: true, inject: switchOff, cure: &switchOn},
+	{name: "sigstop", kinds: []string{"hung"}, isGrave: true, costsVote: true, inject: freeze, cure: &restartProcess},
 	{name: "slow-disk", kinds: []string{"slow-disk"}, strengths: []int{150, 300, 600}, unit: "ms", inject: slowDisk},
-	{name: "hung-disk", kinds: []string{"stalled-disk"}, isGrave: true, inject: hangDisk},
+	{name: "hung-disk", kinds: []string{"stalled-disk"}, isGrave: true, costsVote: true, inject: hangDisk, cure: &repairDisk},
 	{name: "starved", kinds: []string{"starved"}, strengths: []int{250, 400, 600}, unit: "ms pauses", inject: starve},
-	{name: "cut-off", kinds: []string{"partitioned"}, isGrave: true, inject: cutOff},
-	{name: "link-cut", kinds: []string{"link-cut"}, scope: oneLink, inject: cutOneLink},
+	{name: "cut-off", kinds: []string{"partitioned"}, isGrave: true, costsVote: true, inject: cutOff, cure: &openFirewall},
+	{name: "link-cut", kinds: []string{"link-cut"}, scope: oneLink, costsVote: true, inject: cutOneLink, cure: &openFirewall},
 	{name: "slow-member", kinds: []string{"slow-network"}, strengths: []int{200, 300, 450}, unit: "ms", inject: delayMember},
 	{name: "slow-link", kinds: []string{"slow-network"}, scope: oneLink, strengths: []int{200, 300, 450}, unit: "ms", inject: delayLink},
 	{name: "packet-loss", kinds: []string{"slow-network"}, strengths: []int{20, 30, 40}, unit: "%", inject: losePackets},
 	{name: "diverged", kinds: []string{"diverged"}, isGrave: true, strengths: []int{1, 30, 200}, unit: "revisions", prepare: corruptValue, inject: diverge},
 	{name: "clock-drift", kinds: []string{"clock-drift"}, strengths: []int{10, -90, 600}, unit: "s", inject: driftClock},
 	{name: "election-storm", kinds: []string{"frequent-elections"}, scope: wholeCluster, strengths: []int{5, 6, 8}, unit: "elections", inject: forceElections},
-	{name: "crash-loop", kinds: []string{"restarts"}, strengths: []int{3, 6, 10}, unit: "s up", inject: crashLoop},
-	{name: "learner", kinds: []string{"learner-caught-up"}, scope: oneFollower, inject: forgetLearner},
-	{name: "expired-certificate", kinds: []string{"certificate"}, isGrave: true, inject: expirePeerCertificate},
-	{name: "nospace", kinds: []string{"alarm"}, scope: wholeCluster, flags: []string{"--quota-backend-bytes=16777216"}, inject: fillDatabase},
-	{name: "own-cluster", kinds: []string{"cluster-id-mismatch"}, isGrave: true, inject: rebuildAlone},
-	{name: "quorum-lost", kinds: []string{"no-quorum"}, scope: twoMembers, isGrave: true, inject: killTwo},
-	{name: "watcher-flood", kinds: []string{"many-watchers"}, strengths: []int{15000, 25000, 40000}, unit: "watchers", inject: floodWithWatchers},
+	{name: "crash-loop", kinds: []string{"restarts"}, costsVote: true, strengths: []int{3, 6, 10}, unit: "s up", inject: crashLoop},
+	{name: "learner", kinds: []string{"learner-caught-up"}, scope: oneFollower, costsVote: true, inject: forgetLearner, cure: &promote},
+	{name: "expired-certificate", kinds: []string{"certificate"}, isGrave: true, costsVote: true, inject: expirePeerCertificate, cure: &renewCertificate},
+	{name: "nospace", kinds: []string{"alarm"}, scope: wholeCluster, flags: []string{"--quota-backend-bytes=16777216"}, inject: fillDatabase, cure: &freeSpace},
+	{name: "own-cluster", kinds: []string{"cluster-id-mismatch"}, isGrave: true, costsVote: true, inject: rebuildAlone},
+	{name: "quorum-lost", kinds: []string{"no-quorum"}, parts: []string{"unreachable"}, scope: majority, isGrave: true, inject: killMajority, cure: &startMajority},
+	{name: "watcher-flood", kinds: []string{"many-watchers"}, strengths: []int{15000, 25000, 40000}, unit: "watchers", inject: floodWithWatchers, cure: &restartClient},
 }
 
 func kill(s *stage) check {
@@ -89,7 +100,7 @@ func kill(s *stage) check {
 func switchOff(s *stage) check {
 	s.ip(s.target.name, "link", "set", "eth0", "down")
 	s.target.stop(syscall.SIGKILL)
-	return isLostToPeers(s.target)
+	return isLostTo(s.third, s.target)
 }
 
 func freeze(s *stage) check {
@@ -121,13 +132,12 @@ func starve(s *stage) check {
 }
 
 func cutOff(s *stage) check {
-	s.cutLink(s.target, s.partner)
-	s.cutLink(s.target, s.third)
-	return all(isLostToPeers(s.target), hasNoLeader(s.target))
+	s.cutLinks(s.target, s.others(s.target)...)
+	return all(isLostTo(s.third, s.target), hasNoLeader(s.target))
 }
 
 func cutOneLink(s *stage) check {
-	s.cutLink(s.target, s.partner)
+	s.cutLinks(s.target, s.partner)
 	return all(linkIsCut(s.target, s.partner), linkWorks(s.third, s.target), linkWorks(s.third, s.partner))
 }
 
@@ -144,7 +154,7 @@ func delayLink(s *stage) check {
 
 // losePackets is checked by the answers that TCP had to send again, which takes at least 200 ms.
 func losePackets(s *stage) check {
-	s.drop(fmt.Sprintf("iifname %s numgen random mod 100 < %d", s.target.name, s.strength))
+	s.drop(s.target, fmt.Sprintf("iifname %s numgen random mod 100 < %d", s.target.name, s.strength))
 	return isOftenSlow(s.target, 200*time.Millisecond)
 }
 
@@ -262,16 +272,23 @@ func rebuildAlone(s *stage) check {
 	return all(s.target.read, statusIs(s.target, "another cluster ID", func(now *pb.StatusResponse) bool { return now.Header.ClusterId != before.Header.ClusterId }))
 }
 
-func killTwo(s *stage) check {
-	s.target.stop(syscall.SIGKILL)
-	s.partner.stop(syscall.SIGKILL)
+func (s *stage) majority() []*member {
+	return append([]*member{s.target}, s.others(s.target, s.third)...)[:len(s.members)/2+1]
+}
+
+func killMajority(s *stage) check {
+	for _, m := range s.majority() {
+		m.stop(syscall.SIGKILL)
+	}
 	return hasNoLeader(s.third)
 }
 
 // floodWithWatchers is a client that leaks watches on keys that nobody writes.
 func floodWithWatchers(s *stage) check {
 	tookHold := metricRises(s.target, "etcd_debugging_mvcc_watcher_total", 0.99*float64(s.strength))
-	stream, err := pb.NewWatchClient(s.target.conn).Watch(s.background.Context())
+	ctx, cancel := context.WithCancel(s.background.Context())
+	s.end = cancel
+	stream, err := pb.NewWatchClient(s.target.conn).Watch(ctx)
 	s.must(err)
 
 	const batch = 100
@@ -286,51 +303,4 @@ func floodWithWatchers(s *stage) check {
 		}
 	}
 	return tookHold
-}
-
-// A control is routine work, after which nothing is wrong.
-type control struct {
-	name string
-	do   func(*stage)
-}
-
-var controls = []control{
-	{"restart", restart},
-	{"defragmentation", defragmentAll},
-	{"transfer", func(s *stage) { s.moveLeader(s.others(s.awaitLeader(s.members))[0]) }},
-	{"busy-writer", writeBurst},
-	{"replacement", replace},
-}
-
-func restart(s *stage) {
-	s.target.stop(syscall.SIGTERM)
-	time.Sleep(5 * time.Second)
-	s.must(s.target.start())
-}
-
-func defragmentAll(s *stage) {
-	for _, m := range s.members {
-		_, err := call(pb.NewMaintenanceClient(m.conn).Defragment, &pb.DefragmentRequest{})
-		s.must(err)
-	}
-}
-
-// writeBurst is 200 writes a second for 20 seconds, as in a large rollout.
-func writeBurst(s *stage) {
-	wrote := metricRises(s.third, "etcd_mvcc_put_total", 1000)
-
-	ctx, cancel := context.WithTimeout(s.Context(), 20*time.Second)
-	defer cancel()
-	s.write(ctx, []*member{s.target}, 5*time.Millisecond)
-	s.await("the writes", wrote)
-}
-
-func replace(s *stage) {
-	s.rejoinAsLearner(s.target)
-
-	id := s.target.id()
-	s.await("the promotion", func() error {
-		_, err := call(pb.NewClusterClient(s.third.conn).MemberPromote, &pb.MemberPromoteRequest{ID: id})
-		return err
-	})
 }

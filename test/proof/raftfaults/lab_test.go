@@ -3,6 +3,7 @@
 package raftfaults
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -20,7 +21,7 @@ import (
 	"fathom/internal/run"
 )
 
-// lab is three etcd members with mutual TLS and etcd's default timeouts. It fails the test if something cannot be staged.
+// lab is an etcd cluster with mutual TLS. It fails the test if something cannot be staged.
 // The test is the first process of a PID namespace, so that everything it starts ends with it.
 type lab struct {
 	*testing.T
@@ -31,13 +32,15 @@ type lab struct {
 	authority  tls.Certificate
 	tls        *tls.Config
 	background *run.Group
+	busy       []*exec.Cmd
+	delays     int // how many were staged
 }
 
-// startLab returns when every member serves. The flags are for all members.
-func startLab(t *testing.T, j job, flags ...string) *lab {
+// startLab returns when every member serves.
+func startLab(t *testing.T, j job) *lab {
 	l := &lab{T: t, etcd: j.Etcd, turnFile: j.TurnFile, dir: "/run/lab"}
-	for n := 1; n <= 3; n++ {
-		l.members = append(l.members, &member{lab: l, name: fmt.Sprint("m", n), address: fmt.Sprint("192.0.2.1", n), flags: flags})
+	for n := 1; n <= j.Plan.Members; n++ {
+		l.members = append(l.members, &member{lab: l, name: fmt.Sprint("m", n), address: fmt.Sprint("192.0.2.1", n), flags: j.Plan.flags()})
 	}
 
 	l.buildNetwork()
@@ -59,6 +62,23 @@ func startLab(t *testing.T, j job, flags ...string) *lab {
 	})
 
 	return l
+}
+
+// startLoad runs busy processes in the members' session, so that they compete with them. Each ends by itself after eight minutes.
+func (l *lab) startLoad(processes int) {
+	for range processes {
+		busy := exec.Command("timeout", "8m", "sh", "-c", "while :; do :; done")
+		l.must(busy.Start())
+		l.busy = append(l.busy, busy)
+	}
+}
+
+func (l *lab) stopLoad() {
+	for _, busy := range l.busy {
+		_ = busy.Process.Signal(syscall.SIGTERM) // it may have ended
+		_ = busy.Wait()
+	}
+	l.busy = nil
 }
 
 func (l *lab) path(name string) string { return filepath.Join(l.dir, name) }
@@ -170,11 +190,16 @@ func (l *lab) rejoinAsLearner(m *member) {
 	l.must(m.start("--initial-cluster-state=existing"))
 }
 
-// write puts 200 bytes at each interval. Like a client with several endpoints, it stays with a member until that fails.
+// heartbeats is the prefix of the keys that keep changing.
+const heartbeats = "/app/heartbeats/"
+
+// write puts 200 bytes at each interval. Like a client with several endpoints, it stays with a member until that fails,
+// or belongs to another cluster.
 func (l *lab) write(ctx context.Context, via []*member, interval time.Duration) {
 	ticks := time.NewTicker(interval)
 	defer ticks.Stop()
 
+	var clusterID uint64
 	for n, failures := 0, 0; ; n++ {
 		select {
 		case <-ctx.Done():
@@ -182,7 +207,11 @@ func (l *lab) write(ctx context.Context, via []*member, interval time.Duration) 
 		case <-ticks.C:
 		}
 
-		if via[failures%len(via)].put(fmt.Sprint("/app/heartbeats/", n%20), make([]byte, 200)) != nil {
+		put := &pb.PutRequest{Key: fmt.Append(nil, heartbeats, n%20), Value: make([]byte, 200)}
+		written, err := call(pb.NewKVClient(via[failures%len(via)].conn).Put, put)
+
+		clusterID = cmp.Or(clusterID, written.GetHeader().GetClusterId())
+		if err != nil || written.Header.ClusterId != clusterID {
 			failures++
 		}
 	}

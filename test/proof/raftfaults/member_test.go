@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -32,6 +33,8 @@ type member struct {
 	name, address string
 	flags         []string
 	process       *exec.Cmd
+	tracer        *exec.Cmd   // see [member.delaySyncs]
+	isStopped     atomic.Bool // see [lab.withStopped]
 	conn          *grpc.ClientConn
 	http          *http.Client
 }
@@ -80,8 +83,15 @@ func (m *member) stop(signal syscall.Signal) {
 
 // delaySyncs makes each fsync and fdatasync of the process take longer.
 func (m *member) delaySyncs(by time.Duration) {
-	m.lab.must(exec.Command("strace", "-f", "-qq", "-o", os.DevNull, "-e", "trace=fsync,fdatasync",
-		"-e", fmt.Sprint("inject=fsync,fdatasync:delay_enter=", by.Microseconds()), "-p", fmt.Sprint(m.process.Process.Pid)).Start())
+	m.tracer = exec.Command("strace", "-f", "-qq", "-o", os.DevNull, "-e", "trace=fsync,fdatasync",
+		"-e", fmt.Sprint("inject=fsync,fdatasync:delay_enter=", by.Microseconds()), "-p", fmt.Sprint(m.process.Process.Pid))
+	m.tracer.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // every system call waits for it, so it must not wait for the load
+	m.lab.must(m.tracer.Start())
+}
+
+func (m *member) stopDelayingSyncs() {
+	m.lab.must(m.tracer.Process.Kill())
+	_ = m.tracer.Wait() // it reports the signal
 }
 
 // stepClock moves the wall clock of the running process. Time namespaces cannot do that, and Go uses no libc that could be

@@ -46,8 +46,12 @@ func (l *lab) connect(name, address string) {
 	l.ip(router, "route", "add", address, "dev", name)
 
 	l.ip(name, "link", "set", "lo", "up")
-	l.ip(name, "link", "set", "eth0", "up")
 	l.ip(name, "address", "add", address, "dev", "eth0")
+	l.plugIn(name)
+}
+
+func (l *lab) plugIn(name string) {
+	l.ip(name, "link", "set", "eth0", "up")
 	l.ip(name, "route", "add", "192.0.2.0/24", "via", routerAddress, "dev", "eth0", "onlink")
 }
 
@@ -75,20 +79,32 @@ func dialFrom(name, address string) (conn net.Conn, err error) {
 	return conn, err
 }
 
-// drop makes the router discard the packets that match an expression of nftables.
-func (l *lab) drop(match string) {
-	l.commandOn(router, "nft", "add table ip faults; add chain ip faults lost { type filter hook forward priority 0; }; add rule ip faults lost "+match+" drop")
+// drop makes the router discard the packets that match expressions of nftables. They count as a fault of one member.
+func (l *lab) drop(of *member, matches ...string) {
+	script := fmt.Sprintf("add table ip %s; add chain ip %[1]s lost { type filter hook forward priority 0; }", of)
+	for _, match := range matches {
+		script += fmt.Sprintf("; add rule ip %s lost %s drop", of, match)
+	}
+
+	l.commandOn(router, "nft", script)
 }
 
-func (l *lab) cutLink(a, b *member) {
-	l.drop(fmt.Sprintf("iifname %s oifname %s", a.name, b.name))
-	l.drop(fmt.Sprintf("iifname %s oifname %s", b.name, a.name))
+func (l *lab) stopDropping(of *member) { l.commandOn(router, "nft", "delete table ip "+of.name) }
+
+func (l *lab) cutLinks(m *member, peers ...*member) {
+	var matches []string
+	for _, peer := range peers {
+		matches = append(matches, fmt.Sprintf("iifname %s oifname %s", m, peer), fmt.Sprintf("iifname %s oifname %s", peer, m))
+	}
+
+	l.drop(m, matches...)
 }
 
 // delay holds back the packets that match a selector of `ip rule`. It does what netem does, which many kernels lack: the
 // router sends them into a TUN device, and gets them back from it later.
 func (l *lab) delay(by time.Duration, selector ...string) {
-	const device, table = "delay", "100"
+	l.delays++
+	device, table := fmt.Sprint("delay", l.delays), fmt.Sprint(100+l.delays)
 
 	tun := l.openTUN(device)
 	l.command("ip", "link", "set", device, "netns", router)

@@ -24,18 +24,20 @@ import (
 const (
 	// jobVariable tells the test binary that it runs in a lab's namespaces.
 	jobVariable = "FATHOM_RAFT_JOB"
-	// keptDir has the screens of the runs that went wrong.
+	// keptDir has the facts of all runs, and the screens of those that went wrong.
 	keptDir = "../../../bin/proof-raft"
 
-	allowedMisses = 4 // in defaultSeeds runs
-	tableRow      = "%4v  %-7v  %-19v  %-16v  %-14v  %-6v  %7v  %-36v  %-30v  %-5v  %-7v  %v\n"
+	allowedMisses = 3 // in defaultSeeds runs
+	tableRow      = "%4v  %-7v  %-7v  %-4v  %-7v  %-32v  %-32v  %-6v  %7v  %-6v  %-7v  %-6v  %-6v  %v\n"
 )
 
 // job is the input of one run.
 type job struct {
 	Plan            plan
 	Etcd, APIServer string // binaries
+	Fathom          string
 	ResultFile      string
+	TraceFile       string
 	TurnFile        string // see [lab.inTurn]
 }
 
@@ -51,7 +53,7 @@ func TestProofRaftFaults(t *testing.T) {
 
 	var mu sync.Mutex
 	var results []result
-	fmt.Printf(tableRow, "SEED", "ETCD", "FAULT", "TARGET", "STRENGTH", "FATHOM", "SECONDS", "FIRST FINDING", "SHOWN FIRST", "", "MONITOR", "VIEWS")
+	fmt.Printf(tableRow, "SEED", "ETCD", "MEMBERS", "LOAD", "TIMING", "FAULTS", "TARGETS", "FATHOM", "SECONDS", "SCREEN", "MONITOR", "VIEWS", "ADVICE", "FINDINGS")
 
 	run.Each(t.Context(), labs, jobs, func(_ int, j job) {
 		r, err := runInNamespaces(j)
@@ -68,6 +70,7 @@ func TestProofRaftFaults(t *testing.T) {
 
 	t.Run("findings", func(t *testing.T) { checkFindings(t, results) })
 	t.Run("safety", func(t *testing.T) { checkSafety(t, results) })
+	t.Run("advice", func(t *testing.T) { checkCures(t, results) })
 	t.Run("controls", func(t *testing.T) { checkControls(t, results) })
 	t.Run("agreement", func(t *testing.T) { checkAgreement(t, results) })
 
@@ -89,7 +92,6 @@ func requireTools(t *testing.T) {
 			t.Skipf("needs %s: apt-get install iproute2 nftables strace util-linux", tool)
 		}
 	}
-	testcluster.Binary(t, "fathom")
 }
 
 // prepareJobs gets the binaries, because a lab cannot download anything.
@@ -98,6 +100,8 @@ func prepareJobs(t *testing.T, plans []plan) (jobs []job) {
 	for _, p := range plans {
 		j := job{Plan: p, Etcd: foreign.Go(t, "go.etcd.io/etcd/server/v3", p.Version), ResultFile: filepath.Join(dir, p.String())}
 		j.TurnFile = filepath.Join(dir, "turn")
+		j.TraceFile = filepath.Join(keptDir, p.String()+".json.gz")
+		j.Fathom = cmp.Or(os.Getenv("FATHOM_RAFT_BINARY"), testcluster.Binary(t, "fathom"))
 		if p.HasAPIServer {
 			j.APIServer = foreign.CondaProgram(t, "kubernetes-server", "1.34.3", "kube-apiserver")
 		}
@@ -135,7 +139,7 @@ func runJob(t *testing.T, encoded string) {
 	}
 
 	play := playFault
-	if j.Plan.IsControl {
+	if j.Plan.isControl() {
 		play = playControl
 	}
 
@@ -149,17 +153,15 @@ func runJob(t *testing.T, encoded string) {
 }
 
 func (r result) printRow() {
-	p, strength, shownFirst := r.Plan, "-", "-"
-	if p.Strength != 0 {
-		strength = fmt.Sprint(p.Strength, " ", p.fault().unit)
-	}
-	if r.Screen.Earliest.Kind != "" {
-		shownFirst = fmt.Sprintf("%s at %.0f s", r.Screen.Earliest, r.Screen.EarliestAfter.Seconds())
+	p, advice := r.Plan, choose(r.WasCured, "cured", "-")
+	if r.CureFailure != "" {
+		advice = "FAILED"
 	}
 
-	fmt.Printf(tableRow, p.Seed, p.Version, p.Name, r.Target, strength, choose(p.StartsAfter, "after", "before"),
-		fmt.Sprintf("%.0f", r.Screen.After.Seconds()), r.Screen.Latest, shownFirst,
-		choose(r.Screen.IsRight, "right", "WRONG"), choose(r.Monitor.IsRight, "right", "WRONG"), choose(r.Disagreement == "", "agree", "DIFFER"))
+	fmt.Printf(tableRow, p.Seed, p.Version, p.Members, p.Load, choose(p.HasK3sTiming, "k3s", "default"), p.name(), r.Target,
+		choose(p.StartsAfter, "after", "before"), fmt.Sprintf("%.0f", r.Screen.After.Seconds()),
+		choose(r.Screen.IsRight, "right", "WRONG"), choose(r.Monitor.IsRight, "right", "WRONG"), choose(r.Disagreement == "", "agree", "DIFFER"),
+		advice, r.Screen.Latest)
 }
 
 func choose(condition bool, yes, no string) string {
@@ -173,18 +175,18 @@ func choose(condition bool, yes, no string) string {
 func checkFindings(t *testing.T, results []result) {
 	runs, misses := 0, 0
 	for _, r := range results {
-		if r.Plan.IsControl {
+		if r.Plan.isControl() {
 			continue
 		}
 
 		runs++
 		if !r.Screen.IsRight {
 			misses++
-			t.Logf("%s on %s: %s: %s", r.Plan, r.Target, r.Screen.Latest, r.Screen.Latest.Text)
+			t.Logf("%s on %s: %s", r.Plan, r.Target, r.Screen.Mistake)
 		}
 	}
 
-	t.Logf("the first finding is right in %d of %d runs", runs-misses, runs)
+	t.Logf("the findings are right in %d of %d runs", runs-misses, runs)
 	if allowed := runs * allowedMisses / defaultSeeds; misses > allowed {
 		t.Errorf("at most %d may be wrong", allowed)
 	}
@@ -198,10 +200,23 @@ func checkSafety(t *testing.T, results []result) {
 	}
 }
 
+func checkCures(t *testing.T, results []result) {
+	cured := 0
+	for _, r := range results {
+		if r.WasCured {
+			cured++
+		}
+		if r.CureFailure != "" {
+			t.Errorf("%s on %s: %s", r.Plan, r.Target, r.CureFailure)
+		}
+	}
+	t.Logf("following the advice has ended the finding in %d runs, with all keys unchanged", cured)
+}
+
 func checkControls(t *testing.T, results []result) {
 	for _, r := range results {
-		if r.Plan.IsControl && !r.Screen.IsRight {
-			t.Errorf("%s leaves a warning: %s", r.Plan, r.Screen.Latest.Text)
+		if r.Plan.isControl() && !r.Screen.IsRight {
+			t.Errorf("%s leaves a warning: %s", r.Plan, r.Screen.Mistake)
 		}
 	}
 }
@@ -238,6 +253,6 @@ func keepScreens(t *testing.T, results []result) {
 	}
 
 	if len(kept) > 0 {
-		t.Logf("screens, output and facts in bin/proof-raft: %s", strings.Join(kept, " "))
+		t.Logf("screens and output in bin/proof-raft: %s", strings.Join(kept, " "))
 	}
 }
