@@ -16,6 +16,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"fathom/cluster/discover"
 )
 
 // EtcdPod is a member that runs as a pod in kube-system. All of its text is untrusted.
@@ -60,7 +62,7 @@ func (k *Kube) EtcdPods(ctx context.Context) ([]EtcdPod, error) {
 }
 
 func newEtcdPod(pod *corev1.Pod, container *corev1.Container) EtcdPod {
-	flags := parseFlags(slices.Concat(container.Command, container.Args))
+	flags := discover.Flags(*container)
 	p := EtcdPod{
 		Name: pod.Name, Node: pod.Spec.NodeName, Container: container.Name, Flags: flags,
 		Member:      cmp.Or(flags["name"], pod.Spec.NodeName, pod.Name),
@@ -75,23 +77,6 @@ func newEtcdPod(pod *corev1.Pod, container *corev1.Container) EtcdPod {
 	}
 
 	return p
-}
-
-// parseFlags reads --name=value and --name value.
-func parseFlags(args []string) map[string]string {
-	flags := map[string]string{}
-
-	for i, arg := range args {
-		name, value, joined := strings.Cut(strings.TrimLeft(arg, "-"), "=")
-		if !joined && i+1 < len(args) && !strings.HasPrefix(args[i+1], "-") {
-			value = args[i+1]
-		}
-		if strings.HasPrefix(arg, "-") {
-			flags[name] = value
-		}
-	}
-
-	return flags
 }
 
 func firstPort(urls string, otherwise int) int {

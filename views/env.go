@@ -10,6 +10,7 @@ import (
 
 	"fathom/actions"
 	"fathom/actions/journal"
+	"fathom/analysis/controlplane"
 	"fathom/analysis/diagnosis"
 	"fathom/analysis/forecast"
 	"fathom/analysis/history"
@@ -208,12 +209,23 @@ func (e *Env) Diagnosis() *diagnosis.Service {
 	}
 
 	service := e.diagnosis.Load()
+	service.ControlPlane().Consult(e.witnesses())
+	return service
+}
+
+// ControlPlane returns the one judge of the API server, the scheduler and the controller manager. There must be a hub.
+func (e *Env) ControlPlane() *controlplane.Monitor { return e.Diagnosis().ControlPlane() }
+
+func (e *Env) witnesses() (w controlplane.Witnesses) {
 	if e.Raft != nil && !e.isSaved() {
-		service.FollowEtcd(e.Raft)
+		w.Etcd = e.Raft
 		if e.Cluster.ReachesControlPlane() {
-			service.GreetWith(e.Cluster)
+			w.Greeter = e.Cluster
 		}
 	}
+	if e.OfHost {
+		w.Node = e.Host.Report
+	}
 
-	return service
+	return w
 }

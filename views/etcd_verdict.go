@@ -20,6 +20,7 @@ var etcdCauseWords = map[string]string{
 	raft.ClientUnreachable: "no client access",
 	raft.Unstarted:         "not joined",
 	raft.ReadsFail:         "reads fail",
+	raft.NotAnswering:      "no answer",
 	raft.Behind:            "behind",
 	raft.Elections:         "elections",
 	raft.WatchBreach:       "watch violation",
@@ -68,6 +69,8 @@ func FaultBeyondCount(r *raft.Report) string {
 	switch {
 	case !r.Verdict.Health.IsFault(), countShowsIt:
 		return ""
+	case r.Verdict.Cause == raft.Alarm:
+		return r.Verdict.Fact
 	case isOfOneMember && !hasCount: // a bare "unreachable" would read like an outage
 		return "member " + EtcdCause(r.Verdict.Cause)
 	}

@@ -6,13 +6,14 @@ import (
 	"strings"
 	"time"
 
+	"fathom/analysis/controlplane"
 	"fathom/cluster"
 	"fathom/internal/figure"
+	"fathom/internal/finding"
 	"fathom/internal/safe"
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
-	"fathom/watchers"
 )
 
 // identityCache keeps the identity between updates.
@@ -108,7 +109,7 @@ func (c *Catalog) health(now time.Time) []draw.Span {
 		out = append(out, draw.Span{Text: safe.Sprintf("%c %s ", c.env.Theme.StateGlyph(st), safe.String(text)), Style: st})
 	}
 	if c.env.Hub != nil && (c.env.Source == nil || c.env.Hub.API() != nil) {
-		add(apiHealth(c.env.Hub.APIHealth(), now))
+		add(apiHealth(c.env.ControlPlane().Report(), now))
 	}
 	if c.env.Raft != nil {
 		add(etcdHealth(c.env.Raft.Report()))
@@ -116,22 +117,26 @@ func (c *Catalog) health(now time.Time) []draw.Span {
 	return out
 }
 
-func apiHealth(h watchers.Health, now time.Time) (theme.Style, string) {
+func apiHealth(r *controlplane.Report, now time.Time) (theme.Style, string) {
+	v := r.APIServer
+
 	var age string
-	if !h.LastOK.IsZero() {
-		age = " " + figure.Age(now.Sub(h.LastOK))
+	if !v.Since.IsZero() {
+		age = " " + figure.Age(now.Sub(v.Since))
 	}
 
 	switch {
-	case h.Failure == cluster.LoginNeeded && h.Silent:
-		return theme.Warn, "waiting for login"
-	case h.Failure == cluster.LoginNeeded:
-		return theme.Bad, string(h.Failure)
-	case h.Failure == cluster.Throttled:
-		return theme.Warn, "API " + string(h.Failure)
-	case h.Failure != "":
-		return theme.Bad, "API " + h.Name() + age
-	case h.LastOK.IsZero(), h.Rejections > 0:
+	case v.Cause == controlplane.StateLoggingIn:
+		return theme.Warn, v.Cause
+	case v.Cause == controlplane.LoginNeeded:
+		return theme.Bad, v.Cause
+	case v.Health == finding.Down:
+		return theme.Bad, "API " + v.Cause + age
+	case v.Cause == controlplane.StateThrottled:
+		return theme.Warn, "API " + v.Cause
+	case v.Health == finding.Degraded: // one of several, while the endpoint answers
+		return theme.Warn, "API up, " + v.Cause
+	case v.Cause == controlplane.StateAsking:
 		return theme.Pending, "API"
 	default:
 		return theme.Good, "API up"

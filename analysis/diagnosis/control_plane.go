@@ -2,7 +2,6 @@ package diagnosis
 
 import (
 	"context"
-	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -10,66 +9,54 @@ import (
 	"sync/atomic"
 	"time"
 
-	"fathom/analysis/diagnosis/internal/controlplane"
+	"fathom/analysis/controlplane"
 	"fathom/analysis/diagnosis/internal/engine"
 	"fathom/analysis/diagnosis/internal/rules"
 	"fathom/analysis/raft"
-	"fathom/cluster"
 	"fathom/internal/finding"
 	"fathom/internal/stall"
 	"fathom/watchers"
-	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
 
-// EtcdJudge is a [raft.Monitor].
-type EtcdJudge interface{ Report() *raft.Report }
-
-// FollowEtcd makes etcd's findings incidents in the searches of the whole cluster. The hub must show that cluster's present.
-func (e *Service) FollowEtcd(judge EtcdJudge) { e.etcd.Store(&judge) }
+// ControlPlane returns the judge whose findings are incidents in the searches.
+func (e *Service) ControlPlane() *controlplane.Monitor { return e.plane }
 
 // controlPlane keeps the faults of the control plane current for one search. All its methods work on nil, which finds nothing.
 type controlPlane struct {
-	hub     *watchers.Hub
-	etcd    *atomic.Pointer[EtcdJudge]
-	greeter *atomic.Pointer[Greeter]
+	monitor *controlplane.Monitor
+	// isWhole is false for some namespaces. They have only what stops every namespace, which takes no request to know.
+	isWhole bool
 
 	state atomic.Pointer[planeState] // never nil
 
 	mu      sync.Mutex
-	judge   controlplane.Judge
-	pods    map[string]*kinds.PodRow // by ID
-	nodes   map[string]*kinds.NodeRow
 	current *planeRun // nil unless the search runs
 }
 
 // planeState is immutable.
 type planeState struct {
-	found   *controlplane.Findings // the same pointer until they change
-	etcd    *raft.Report           // nil if etcd is not checked
-	awaited string                 // what the first answer of a run still waits for
+	found   *planeFaults // the same pointer until they change
+	report  *controlplane.Report
+	awaited string // what the first answer of a run still waits for
 
 	areListsLate bool // an API server that waits for etcd stays ready for a while, but returns no list
 }
 
+// planeFaults are the conclusions of a report as faults.
+type planeFaults struct {
+	controlplane.Conclusions
+	faults, suspected []*Fault
+}
+
 // planeRun is what lasts as long as a view shows the search.
 type planeRun struct {
-	changed   func()
-	hold      func() (release func())
-	release   func() // nil unless a command's timeout is held
-	began     time.Time
-	isSettled bool
-	service   *watchers.Derived[controlplane.Service] // nil until a static pod is seen, so that tenants and managed clusters pay nothing
-
+	changed     func()
+	hold        func() (release func())
+	release     func() // nil unless a command's timeout is held
+	began       time.Time
+	isSettled   bool
 	isRequested func() bool // only then are details read
-	wake        chan struct{}
-	due         []detailRead
-	details     map[string]controlplane.Details // by the pod's UID
-	readAt      map[detailRead]time.Time
-
-	wakeGreeter chan struct{}
-	addresses   map[string]string           // of the API servers, by node; replaced, never changed
-	greetings   map[string]cluster.Greeting // likewise
 }
 
 const (
@@ -78,26 +65,26 @@ const (
 	awaitsComponents = "checking the static pods"
 )
 
-// listsLate is how long etcd's incidents wait for the objects that may be their victims.
+// listsLate is how long the control plane's incidents wait for the objects that may be their victims.
 const listsLate = 3 * time.Second
 
-// newControlPlane returns nil unless the scope is the whole cluster.
+var noPlane = planeState{found: &planeFaults{}, report: &controlplane.Report{}}
+
+// newControlPlane returns nil for the search of one resource.
 func (e *Service) newControlPlane(scope Scope) *controlPlane {
-	if scope != (Scope{}) {
+	if !scope.Only.Empty() {
 		return nil
 	}
 
-	c := &controlPlane{hub: e.Hub(), etcd: &e.etcd, greeter: &e.greeter, pods: map[string]*kinds.PodRow{}, nodes: map[string]*kinds.NodeRow{}}
-	c.state.Store(&planeState{found: noFindings})
+	c := &controlPlane{monitor: e.plane, isWhole: scope.Namespace == ""}
+	c.state.Store(&noPlane)
 
 	return c
 }
 
-var noFindings = &controlplane.Findings{Causes: map[string][]string{}}
-
 func (c *controlPlane) latest() planeState {
 	if c == nil {
-		return planeState{found: noFindings}
+		return noPlane
 	}
 
 	return *c.state.Load()
@@ -107,8 +94,10 @@ func (c *controlPlane) latest() planeState {
 func (c *controlPlane) resume() {
 	if c != nil {
 		next := c.latest()
-		next.awaited = awaitsObjects
 		next.areListsLate = false
+		if c.isWhole {
+			next.awaited = awaitsObjects
+		}
 		c.state.Store(&next)
 	}
 }
@@ -118,27 +107,18 @@ func (c *controlPlane) start(ctx context.Context, isRequested func() bool, chang
 		return func() {}
 	}
 
-	r := &planeRun{
-		changed: changed, began: time.Now(), hold: func() func() { return stall.Hold(ctx) },
-		isRequested: isRequested, wake: make(chan struct{}, 1), wakeGreeter: make(chan struct{}, 1),
-		details: map[string]controlplane.Details{}, readAt: map[detailRead]time.Time{},
+	stopFollowing := func() {}
+	if c.isWhole {
+		stopFollowing = c.monitor.FollowPods()
 	}
-	if c.isSaved() { // nothing changes there, so a watch that opens later would wait for the next second
-		r.service = controlplane.WatchService(c.hub)
-	}
+
+	r := &planeRun{changed: changed, began: time.Now(), hold: func() func() { return stall.Hold(ctx) }, isRequested: isRequested}
 	c.setRun(r)
 	changed()
 
-	reader := c.hub.Group()
-	reader.Go("reading static pods", func(ctx context.Context) { c.keepReading(ctx, r) })
-	reader.Go("greeting API servers", func(ctx context.Context) { c.keepGreeting(ctx, r) })
-
 	return func() {
-		reader.Stop()
 		c.setRun(nil)
-		if r.service != nil {
-			r.service.Close()
-		}
+		stopFollowing()
 		r.holdTimeout(false)
 	}
 }
@@ -161,11 +141,6 @@ func (r *planeRun) holdTimeout(isHeld bool) {
 	}
 }
 
-var (
-	allPods  = watchers.Key{GVR: kinds.Pods()}
-	allNodes = watchers.Key{GVR: kinds.Nodes()}
-)
-
 // take is called at every change of the search's lists, and once a second.
 func (c *controlPlane) take(in watchers.Inputs) {
 	if c == nil {
@@ -175,24 +150,13 @@ func (c *controlPlane) take(in watchers.Inputs) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	followRows(in, allPods, c.pods, (*kinds.PodRow).ID, controlplane.IsComponent)
-	followRows(in, allNodes, c.nodes, (*kinds.NodeRow).GetName, func(*kinds.NodeRow) bool { return true })
-
 	r := c.current
+	report, isReading := c.judge(in, r != nil && r.isRequested())
 	if r == nil {
 		return
 	}
 
-	facts, awaited := c.gather(r, in)
-	found := c.judge.Find(facts)
-
-	isReading := c.planReads(r, facts)
-	isGreeting := c.planGreetings(r, facts)
-	isUndecided := isReading || isGreeting || found.IsDeciding
-	if awaited == "" && isUndecided && time.Since(r.began) < raft.LongestPending {
-		awaited = awaitsComponents
-	}
-
+	awaited := c.awaited(r, report, isReading)
 	r.isSettled = r.isSettled || awaited == ""
 	if r.isSettled {
 		awaited = ""
@@ -200,9 +164,9 @@ func (c *controlPlane) take(in watchers.Inputs) {
 	r.holdTimeout(awaited == awaitsEtcd || awaited == awaitsComponents)
 
 	before := c.latest()
-	next := planeState{found: before.found, etcd: facts.Etcd, awaited: awaited, areListsLate: time.Since(r.began) >= listsLate}
-	if !reflect.DeepEqual(&found, before.found) {
-		next.found = &found
+	next := planeState{found: before.found, report: report, awaited: awaited, areListsLate: time.Since(r.began) >= listsLate}
+	if shown := c.inScope(report.Conclusions); !reflect.DeepEqual(shown, before.found.Conclusions) {
+		next.found = &planeFaults{Conclusions: shown, faults: faultsOf(shown.Findings), suspected: faultsOf(shown.Suspected)}
 	}
 
 	c.state.Store(&next)
@@ -211,78 +175,87 @@ func (c *controlPlane) take(in watchers.Inputs) {
 	}
 }
 
-func followRows[R interface {
-	comparable
-	feed.Row
-}](in watchers.Inputs, key watchers.Key, rows map[string]R, keyOf func(R) string, keeps func(R) bool) {
-	full, changes := in.Changes(key)
-	if full {
-		clear(rows)
+func (c *controlPlane) judge(in watchers.Inputs, isRequested bool) (report *controlplane.Report, isReading bool) {
+	if c.isWhole {
+		return c.monitor.Examine(in, isRequested)
 	}
 
-	for before, after := range changes {
-		if row, ok := before.(R); ok && rows[keyOf(row)] == row {
-			delete(rows, keyOf(row))
-		}
-		if row, ok := after.(R); ok && keeps(row) {
-			rows[keyOf(row)] = row
-		}
-	}
+	return c.monitor.Report(), false
 }
 
-func (c *controlPlane) gather(r *planeRun, in watchers.Inputs) (facts controlplane.Facts, awaited string) {
-	facts = controlplane.Facts{Now: in.Present(), Nodes: c.nodes, Details: r.details, IsLoading: in.State(allPods).Loading()}
-	facts.IsSaved = c.isSaved()
-	facts.IsEndpointDown = c.hasAPIServer() && !c.isAPIServerReady()
-	facts.Greetings = r.greetings
-	facts.Pods = slices.SortedFunc(maps.Values(c.pods), func(a, b *kinds.PodRow) int { return strings.Compare(a.Name, b.Name) })
-
-	if r.service == nil && len(facts.Pods) > 0 {
-		r.service = controlplane.WatchService(c.hub)
-	}
-	if facts.IsLoading {
-		awaited = awaitsObjects
-	}
-	if r.service != nil {
-		latest := r.service.Snapshot()
-		facts.Service = *latest.Value
-
-		if latest.Gen == 0 || slices.ContainsFunc(slices.Collect(maps.Values(latest.States)), feed.State.Loading) {
-			awaited = awaitsObjects
-		}
+func (c *controlPlane) inScope(all controlplane.Conclusions) controlplane.Conclusions {
+	if c.isWhole {
+		return all
 	}
 
-	if judge := c.etcd.Load(); judge != nil {
-		report := (*judge).Report()
-		if controlplane.CanJudgeEtcd(report, c.isAPIServerReady()) {
-			facts.Etcd = report
-		}
-		if len(report.Pending) > 0 && report.Elsewhere == "" && time.Since(r.began) < raft.LongestPending {
-			awaited = awaitsEtcd
-		}
+	found := slices.DeleteFunc(slices.Clone(all.Findings), func(f controlplane.Finding) bool { return !f.IsClusterWide })
+	if len(found) == 0 {
+		return controlplane.Conclusions{}
 	}
-
-	return facts, awaited
+	return controlplane.Conclusions{Findings: found, Causes: all.Causes}
 }
 
-func (c *controlPlane) isSaved() bool { return !c.hub.Saved().IsZero() }
+func (c *controlPlane) awaited(r *planeRun, report *controlplane.Report, isReading bool) string {
+	hasTime := time.Since(r.began) < raft.LongestPending
+	etcd := c.monitor.EtcdReport()
+	isEtcdPending := etcd != nil && len(etcd.Pending) > 0 && etcd.Elsewhere == ""
+	needsEtcd := c.isWhole || report.Endpoint() != nil
 
-func (c *controlPlane) hasAPIServer() bool {
-	return c.hub.API() != nil || c.hub.Offers().Has(watchers.APIServer)
-}
+	switch {
+	case hasTime && isEtcdPending && needsEtcd:
+		return awaitsEtcd
+	case !c.isWhole:
+		return ""
+	case report.IsLoading, report.IsServiceLoading:
+		return awaitsObjects
+	case hasTime && (isReading || len(report.Pending) > 0):
+		return awaitsComponents
+	}
 
-func (c *controlPlane) isAPIServerReady() bool {
-	return c.hasAPIServer() && !c.hub.APIHealth().Down
+	return ""
 }
 
 // isEtcdAlone reports whether there is an etcd but no API server, so that there may be no pods either.
 func (c *controlPlane) isEtcdAlone() bool {
-	return c != nil && !c.hasAPIServer() && c.etcd.Load() != nil
+	return c != nil && c.isWhole && !c.monitor.Snapshot().HasAPIServer && c.monitor.EtcdReport() != nil
+}
+
+// lacksEtcd reports whether the search would have etcd's incidents, but cannot judge it.
+func (c *controlPlane) lacksEtcd() bool {
+	return c != nil && c.isWhole && !c.monitor.Snapshot().IsSaved && c.latest().report.Etcd == nil
+}
+
+func faultsOf(findings []controlplane.Finding) (faults []*Fault) {
+	resources := map[controlplane.Kind]kinds.Resource{
+		controlplane.OfEtcd: Etcd, controlplane.OfAPIServer: APIServer, controlplane.OfComponent: Component, controlplane.OfLease: Lease,
+	}
+
+	for _, f := range findings {
+		why := rules.Reason{Cause: f.Cause, Short: f.Fact, Why: f.Why, Next: f.Next, Since: f.Since}
+		if f.Kind == controlplane.OfEtcd {
+			why.Fact = f.Fact
+		}
+		if f.EndedCause != "" {
+			why.Culprit = Etcd.NameOf(&kinds.Meta{Name: f.EndedCause})
+			why.CulpritWorks = true
+		}
+
+		fault := why.Fault(f.Subject, resources[f.Kind], f.Severity)
+		fault.Meaning, fault.Source = f.Meaning, f.Source
+		fault.Plane = rules.PlaneFinding{Member: f.Member, Place: f.Place, IsOutage: f.IsOutage, IsOfEndpoint: f.IsOfEndpoint()}
+		if len(f.Evidence) > 0 {
+			fault.Plane.Evidence = "Evidence: " + rules.WithPeriod(strings.Join(f.Evidence, "; "))
+		}
+
+		faults = append(faults, fault)
+	}
+
+	return faults
 }
 
 // addFindings returns the faults of objects with those of the control plane.
-func addFindings(all []*Fault, found *controlplane.Findings) []*Fault {
-	all = slices.Concat(all, found.Faults)
+func addFindings(all []*Fault, found *planeFaults) []*Fault {
+	all = slices.Concat(all, found.faults)
 
 	for i, f := range all {
 		if causes := found.Causes[f.ID()]; causes != nil {
@@ -295,12 +268,12 @@ func addFindings(all []*Fault, found *controlplane.Findings) []*Fault {
 }
 
 // withRunningMachines tells the lost nodes whose machine is known to run that only their kubelet is silent.
-func withRunningMachines(all []*Fault, found *controlplane.Findings) []*Fault {
+func withRunningMachines(all []*Fault, found *planeFaults) []*Fault {
 	all = slices.Clone(all)
 
 	for i, f := range all {
-		if why, ok := found.SilentKubelets[f.Name]; ok && f.Of == rules.NodeResource && f.Cause == why.Cause {
-			all[i] = f.Restated(why, f.Severity)
+		if why, ok := found.SilentKubelets[f.Name]; ok && f.Of == rules.NodeResource && f.Cause == NodeLost {
+			all[i] = f.Restated(rules.Reason{Cause: NodeLost, Short: why.Fact, Why: why.Why, Next: why.Next}, f.Severity)
 		}
 	}
 
@@ -314,14 +287,16 @@ func isOfControlPlane(f *Fault) bool {
 
 // aftermathOf says how that is doing whose fault is no longer found.
 func (s planeState) aftermathOf(f *Fault) engine.Aftermath {
+	etcd := s.report.Etcd
+
 	switch {
 	case f.Of != Etcd:
 		return engine.Aftermath{Health: finding.Fine}
-	case s.etcd == nil || !s.etcd.Quorum.Has:
+	case etcd == nil || !etcd.Quorum.Has:
 		return engine.Aftermath{Health: finding.Unknown}
 	}
 
-	member := s.etcd.Member(f.Etcd.Member)
+	member := etcd.Member(f.Plane.Member)
 	if member == nil || member.Verdict.IsUnmeasured() {
 		return engine.Aftermath{Health: finding.Fine}
 	}

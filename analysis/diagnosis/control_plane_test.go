@@ -19,6 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/yaml"
 
+	"fathom/analysis/controlplane"
 	"fathom/analysis/raft"
 	"fathom/cluster"
 	"fathom/internal/run"
@@ -215,7 +216,7 @@ func (c planeCase) search(t *testing.T, report *raft.Report) (*Incidents, *feed.
 
 	service := New(watchers.NewHubOf(group, origin, options), nil)
 	if report != nil {
-		service.FollowEtcd(fixedJudge{report})
+		service.ControlPlane().Consult(controlplane.Witnesses{Etcd: fixedJudge{report}})
 	}
 
 	view := service.Incidents(group, Scope{Namespace: c.Namespace}, &Request{})

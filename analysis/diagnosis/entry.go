@@ -145,7 +145,7 @@ func (m *member) describe() {
 	if !m.Names(found.Culprit) {
 		m.Setting = found.masked(cmp.Or(found.Why, found.former))
 	}
-	m.Setting = cmp.Or(m.Setting, m.Warning.Sentence(), m.Etcd.Evidence)
+	m.Setting = cmp.Or(m.Setting, m.Warning.Sentence(), m.Plane.Evidence)
 	if m.cause == nil {
 		m.Setting = sentences(m.Setting, found.masked(found.lead.Why))
 	}

@@ -14,7 +14,7 @@ import (
 
 // Scope says which faults a view shows.
 type Scope struct {
-	Namespace string               // a selection; nodes and the control plane are judged only if it is empty
+	Namespace string               // a selection; unless it is empty, nodes are not judged, and of the control plane only outages
 	Only      schema.GroupResource // if it is not empty, just the kinds are read that are needed to judge this resource
 }
 
@@ -142,13 +142,10 @@ func (v *Incidents) UnreadLogs() int { return int(v.search.unreadLogs.Load()) }
 // Unmeasured returns what the search has left out.
 func (v *Incidents) Unmeasured() Unmeasured {
 	unmeasured := v.search.Unmeasured()
-	unmeasured.Etcd = v.search.plane != nil && !v.search.plane.isSaved() && v.search.plane.latest().etcd == nil
+	unmeasured.Etcd = v.search.plane.lacksEtcd()
 
 	return unmeasured
 }
-
-// ControlPlane returns the faults of etcd, API servers, components and Leases. It does not block, and returns the same slice until they change.
-func (v *Incidents) ControlPlane() []*Fault { return v.search.plane.latest().found.Faults }
 
 // VolumeDoubt is [Kubelets.Doubt].
 func (v *Incidents) VolumeDoubt() string {

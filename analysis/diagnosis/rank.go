@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"fathom/analysis/diagnosis/internal/controlplane"
 	"fathom/analysis/network"
 	"fathom/internal/finding"
+	"fathom/watchers/controlplane"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
@@ -39,7 +39,7 @@ func urgencyOf(f *Fault) urgency {
 	isDown := f.Severity == finding.Critical || hasDeadPath
 
 	switch {
-	case f.Etcd.IsOutage, f.Of == APIServer, f.Of == Etcd && isDown:
+	case f.Plane.IsOutage, f.Of == APIServer, f.Of == Etcd && isDown:
 		return trafficLost
 	case isDown && (serves && hasWorked || f.Of.GVR == kinds.Nodes()):
 		return trafficLost
@@ -82,8 +82,8 @@ func (m *member) arrangeIncident() {
 	const mostReach, lastSecond = 1<<16 - 1, 1<<34 - 1
 
 	reach := int64(min(max(m.Affected, 1), mostReach))
-	if m.Of == Etcd { // every workload depends on it, and its judge has ordered the findings
-		reach = mostReach - int64(m.Etcd.Place)
+	if m.Of == Etcd || m.Plane.IsOfEndpoint { // every workload depends on it, and its judge has ordered the findings
+		reach = mostReach - int64(m.Plane.Place)
 	}
 
 	severity := m.Worst

@@ -9,7 +9,6 @@ import (
 
 	"k8s.io/utils/ptr"
 
-	"fathom/analysis/diagnosis/internal/controlplane"
 	"fathom/analysis/diagnosis/internal/engine"
 	"fathom/cluster"
 	"fathom/internal/run"
@@ -52,7 +51,7 @@ type search struct {
 type linked struct {
 	members      []*member
 	faults       []*Fault
-	plane        *controlplane.Findings
+	plane        *planeFaults
 	examinations int // see [examiner.version]
 }
 
@@ -77,17 +76,19 @@ func (e *Service) startSearch(g *run.Group, scope Scope, request *Request) *sear
 	return s
 }
 
-// answersWithoutLists shows the incidents of etcd, and their end, while no objects can be read.
+// answersWithoutLists shows the incidents of etcd and of the API server, and their end, while no objects can be read.
 func (s *search) answersWithoutLists(lists feed.State) bool {
 	plane := s.plane.latest()
-	if plane.etcd == nil {
+	isAPIServerUp := plane.report.HasAPIServer && plane.found.Endpoint() == nil
+
+	switch {
+	case plane.report.Etcd == nil && isAPIServerUp && !s.listsPlane.Load():
 		return false
-	}
-	if lists.Loading() && s.plane.isAPIServerReady() && !plane.areListsLate {
+	case lists.Loading() && isAPIServerUp && !plane.areListsLate:
 		return false
 	}
 
-	return len(plane.found.Faults) > 0 || s.listsPlane.Load()
+	return len(plane.found.faults) > 0 || s.listsPlane.Load()
 }
 
 func (s *search) requested() Request { return ptr.Deref(s.request.Load(), Request{}) }
@@ -116,7 +117,7 @@ func (s *search) Each(in watchers.Inputs, put func(*Entry)) {
 	plane := s.plane.latest()
 	isComplete := s.Subscription.Progress().Done && plane.awaited == ""
 	members := s.members()
-	s.listsPlane.Store(len(plane.found.Faults) > 0)
+	s.listsPlane.Store(len(plane.found.faults) > 0)
 
 	for _, m := range members {
 		put(m.Entry)

@@ -5,9 +5,9 @@ package diagnosis
 import (
 	"context"
 	"sync"
-	"sync/atomic"
 	"time"
 
+	"fathom/analysis/controlplane"
 	"fathom/analysis/diagnosis/internal/engine"
 	"fathom/internal/finding"
 	"fathom/watchers"
@@ -21,8 +21,7 @@ type Service struct {
 	sources  sources
 	engine   *engine.Engine
 	examiner examiner
-	etcd     atomic.Pointer[EtcdJudge]
-	greeter  atomic.Pointer[Greeter]
+	plane    *controlplane.Monitor
 
 	mu       sync.Mutex
 	searches map[Scope]*search
@@ -35,7 +34,7 @@ func New(hub *watchers.Hub, chooser *stored.Chooser) *Service {
 	rules := engine.New(hub)
 
 	return &Service{
-		sources: sources{Hub: hub, Source: chooser, engine: rules}, engine: rules,
+		sources: sources{Hub: hub, Source: chooser, engine: rules}, engine: rules, plane: controlplane.NewMonitor(hub),
 		examiner: examiner{round: make(chan struct{}, 1)}, searches: map[Scope]*search{}, ledgers: map[Scope]*ledger{},
 	}
 }

@@ -35,7 +35,7 @@ func (s *search) findDoomedStarts(ctx context.Context, changed func()) (doomed [
 // listStarting returns a row for each slow start, and each suspicion in the control plane, that is no fault yet.
 // Without them, a workload that has had no ready pod for minutes would look like an all-clear.
 func (s *search) listStarting(members []*member) (rows []*Entry) {
-	for _, f := range slices.Concat(s.plane.latest().found.Suspected, s.SlowStarts()) {
+	for _, f := range slices.Concat(s.plane.latest().found.suspected, s.SlowStarts()) {
 		if len(rows) < mostStarting && !slices.ContainsFunc(members, func(m *member) bool { return m.ID() == f.ID() }) {
 			rows = append(rows, asStarting(link([]*Fault{f}, s.examiner.lookup)[0].Entry))
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"fathom/analysis/diagnosis/internal/controlplane"
 	"fathom/analysis/diagnosis/internal/engine"
 	"fathom/analysis/diagnosis/internal/rules"
 	"fathom/analysis/diagnosis/internal/rules/networkrules"
@@ -13,6 +12,7 @@ import (
 	"fathom/analysis/diagnosis/internal/rules/storagerules"
 	"fathom/internal/finding"
 	"fathom/watchers"
+	"fathom/watchers/controlplane"
 	"fathom/watchers/kinds"
 )
 

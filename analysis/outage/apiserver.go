@@ -7,22 +7,21 @@ import (
 	"strings"
 
 	"fathom/internal/finding"
+	"fathom/internal/kube/componentlog"
 	"fathom/watchers/host"
 )
-
-const dialFailed = "addrConn.createTransport failed"
 
 // etcdDialError returns the API server's last failure to connect to etcd, or nil. It also dials KMS plugins by gRPC.
 func etcdDialError(log host.Log) *host.Line {
 	return lastWhere(log, func(text string) bool {
-		return strings.Contains(text, dialFailed) && !strings.Contains(text, "dial unix") && !routine.MatchString(text)
+		return strings.Contains(text, componentlog.DialFailed) && !strings.Contains(text, "dial unix") && !routine.MatchString(text)
 	})
 }
 
 // explainEtcdConnection names the flags that decide the step at which the connection fails.
 func (r *Report) explainEtcdConnection(kind string, dial *host.Line, evidence ...string) *Cause {
 	m := r.Manifest(host.APIServer)
-	text := errorText(dial.Text)
+	text := componentlog.ErrorText(dial.Text)
 	if _, err, ok := strings.Cut(text, "Err: "); ok {
 		text = err
 	}
@@ -48,7 +47,7 @@ var undecryptable = regexp.MustCompile(`tried to read encrypted data|no matching
 // adviseOnStorage has a fix for data that the API server cannot decrypt, and otherwise points to the log.
 func (r *Report) adviseOnStorage(m *host.Manifest, said *host.Line) string {
 	if m.Component != host.APIServer || !undecryptable.MatchString(said.Text) {
-		return r.advise(errorText(said.Text), readLog)
+		return r.advise(componentlog.ErrorText(said.Text), readLog)
 	}
 	if config := m.Paths["encryption-provider-config"]; config != "" {
 		return "Stored objects cannot be decrypted with " + config + ". Restore the key that encrypted them."

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"fathom/internal/figure"
+	"fathom/internal/kube/componentlog"
 	"fathom/watchers/host"
 )
 
@@ -53,7 +54,7 @@ func (a *attempt) killed() bool {
 	}
 
 	// As process 1, a Go program without a handler exits with 2 on SIGTERM. A panic does too, but leaves a trace.
-	return a.ExitCode == 2 && len(a.log) > 0 && parseLine(a.log[len(a.log)-1].Text).level != unstructured && fatalLine(a.log) == nil
+	return a.ExitCode == 2 && len(a.log) > 0 && componentlog.Parse(a.log[len(a.log)-1].Text).Level != componentlog.Unstructured && fatalLine(a.log) == nil
 }
 
 // outlives reports whether a run has clearly got further than a failed one. Until then, it counts as the next turn

@@ -11,6 +11,7 @@ import (
 
 	"fathom/internal/figure"
 	"fathom/internal/finding"
+	"fathom/internal/kube/componentlog"
 	"fathom/watchers/host"
 )
 
@@ -52,7 +53,7 @@ func (r *Report) currentExit(component string) *Cause {
 	if last == nil {
 		return nil
 	}
-	if _, running := r.runningSince(component); running && lastWhere(last.log, lostLease.MatchString) != nil {
+	if _, running := r.runningSince(component); running && lastWhere(last.log, componentlog.LostLease.MatchString) != nil {
 		return nil // if the reason lasts, the new run logs it
 	}
 
@@ -150,8 +151,8 @@ func (r *Report) checkLeaderElection(m *host.Manifest) {
 func leaseErrors(log host.Log) (failures host.Log) {
 	for _, line := range log {
 		switch {
-		case !strings.Contains(line.Text, "leaderelection.go"):
-		case parseLine(line.Text).level == levelError:
+		case !componentlog.IsOfElection(line.Text):
+		case componentlog.Parse(line.Text).Level == componentlog.Error:
 			failures = append(failures, line)
 		case strings.Contains(line.Text, "acquired lease"):
 			failures = nil

@@ -10,6 +10,7 @@ import (
 
 	"fathom/internal/figure"
 	"fathom/internal/finding"
+	"fathom/internal/kube/componentlog"
 	"fathom/watchers/host"
 )
 
@@ -61,8 +62,8 @@ func (r *Report) explainEtcdData(log host.Log, exit *host.Line) *Cause {
 
 	var fatal []string
 	for _, line := range log {
-		if parseLine(line.Text).level == levelFatal || exit != nil && line == *exit {
-			fatal = append(fatal, errorText(line.Text))
+		if componentlog.Parse(line.Text).Level == componentlog.Fatal || exit != nil && line == *exit {
+			fatal = append(fatal, componentlog.ErrorText(line.Text))
 		}
 	}
 	text := strings.Join(fatal, "; ")

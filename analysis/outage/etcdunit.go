@@ -6,6 +6,7 @@ import (
 
 	"fathom/cluster/discover"
 	"fathom/internal/finding"
+	"fathom/internal/kube/componentlog"
 	"fathom/watchers/host"
 )
 
@@ -63,7 +64,7 @@ func (r *Report) reportEtcdUnitFailure(failure *host.Line) {
 		return
 	}
 	r.add(finding.Critical, Exits, host.Etcd, etcdService+" failed: "+sentence(gist(failure.Text)),
-		r.advise(errorText(failure.Text), r.readMore(discover.EtcdUnit)), "logged "+r.ago(failure.At))
+		r.advise(componentlog.ErrorText(failure.Text), r.readMore(discover.EtcdUnit)), "logged "+r.ago(failure.At))
 }
 
 // checkSilentEtcdUnit covers a process that has not answered fathom. That alone is no fault: fathom may lack a certificate.

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"fathom/internal/finding"
+	"fathom/internal/kube/componentlog"
 	"fathom/internal/logline"
 	"fathom/watchers/host"
 )
@@ -21,7 +22,6 @@ const (
 
 var (
 	unknownFlag = regexp.MustCompile(`unknown flag: --([\w.-]+)|flag provided but not defined: -+([\w.-]+)`)
-	badValue    = regexp.MustCompile(`invalid (?:argument|value|boolean value) "(.*)" for (?:flag -|"--|-)([\w-]+)(?:" flag)?(.*)`)
 	noFile      = regexp.MustCompile(`(/[^\s:"\\]+)"?: (no such file or directory|permission denied|is a directory)`)
 	otherHost   = regexp.MustCompile(`listen tcp (\S+):\d+: bind: cannot assign requested address`)
 	takenPort   = regexp.MustCompile(`:(\d+): bind: address already in use`)
@@ -79,18 +79,18 @@ func (r *Report) classifyExit(m *host.Manifest, last *attempt) *Cause {
 	if dial := etcdDialError(last.log); c == host.APIServer && dial != nil && lostDependency.MatchString(said.Text) {
 		return r.explainEtcdConnection(Exits, dial)
 	}
-	if lostLease.MatchString(said.Text) {
+	if componentlog.LostLease.MatchString(said.Text) {
 		if failures := leaseErrors(last.log.Since(said.At.Add(-recently))); len(failures) > 0 {
 			return exits(c+" lost its leader Lease: "+sentence(gist(failures[len(failures)-1].Text)), readLog)
 		}
 	}
-	return exits(c+" failed: "+sentence(gist(said.Text)), r.advise(errorText(said.Text), readLog))
+	return exits(c+" failed: "+sentence(gist(said.Text)), r.advise(componentlog.ErrorText(said.Text), readLog))
 }
 
 // explainConfiguration ties an error to a flag, a file or a port of the manifest. It is nil if it names none.
 func (r *Report) explainConfiguration(m *host.Manifest, said *host.Line) *Cause {
 	c := m.Component
-	text := errorText(said.Text)
+	text := componentlog.ErrorText(said.Text)
 	cause := func(kind, why, next string) *Cause {
 		return newCause(finding.Critical, kind, c, why, next, quote(c, said))
 	}
@@ -100,7 +100,7 @@ func (r *Report) explainConfiguration(m *host.Manifest, said *host.Line) *Cause 
 		why := fmt.Sprintf("%s exits on startup: unknown flag --%s (%s).", c, flag, place(m, flag))
 		return cause(BadFlag, why, "Correct or remove the flag."+startsAgain)
 	}
-	if x := badValue.FindStringSubmatch(text); x != nil {
+	if x := componentlog.BadValue.FindStringSubmatch(text); x != nil {
 		why := fmt.Sprintf("%s exits on startup: --%s has invalid value %q (%s)%s", c, x[2], x[1], place(m, x[2]), shortened(x[3]))
 		return cause(BadFlag, sentence(why), "Correct the value."+startsAgain)
 	}

@@ -91,6 +91,11 @@ func (c Cause) Down() bool { return c.Severity == finding.Critical }
 // OnlyHere reports whether it says more than the servers, or their silence, tell every client.
 func (c Cause) OnlyHere() bool { return !c.seenByClients }
 
+// StopsAPIServer reports whether it is in a link of the chain that clients of the API server need.
+func (c Cause) StopsAPIServer() bool {
+	return !slices.Contains([]string{host.Scheduler, host.ControllerManager, Node, Network, DNS}, c.Part)
+}
+
 // Report is what is known of a node at one time. It is immutable.
 type Report struct {
 	*host.Evidence

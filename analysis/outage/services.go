@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"fathom/internal/finding"
+	"fathom/internal/kube/componentlog"
 	"fathom/watchers/host"
 )
 
@@ -148,7 +149,7 @@ func (r *Report) adviseOnService(service string, said *host.Line) string {
 		return more
 	}
 
-	text := errorText(said.Text)
+	text := componentlog.ErrorText(said.Text)
 	flag := unknownFlag.FindStringSubmatch(text)
 	switch {
 	case r.Distribution != host.Kubeadm && service == r.Kubelet && (isDamage(text) || strings.Contains(text, "disk image is malformed")):

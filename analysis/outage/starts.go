@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"fathom/internal/finding"
+	"fathom/internal/kube/componentlog"
 	"fathom/watchers/host"
 )
 
@@ -21,7 +22,7 @@ var (
 
 // podError returns the kubelet's reason, such as ErrImagePull, and the error beneath it.
 func podError(line *host.Line) (reason, text string) {
-	text = errorText(line.Text)
+	text = componentlog.ErrorText(line.Text)
 	if x := syncWrapping.FindStringSubmatch(text); x != nil {
 		return x[1], x[2]
 	}

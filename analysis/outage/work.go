@@ -9,6 +9,7 @@ import (
 
 	"fathom/internal/figure"
 	"fathom/internal/finding"
+	"fathom/internal/kube/componentlog"
 	"fathom/internal/logline"
 	"fathom/watchers/host"
 )
@@ -42,7 +43,7 @@ func (r *Report) complaint(log host.Log) string {
 	var last string
 	seen := map[logline.Class]int{}
 	for _, line := range log[max(0, len(log)-50):] {
-		isError := parseLine(line.Text).level != levelInfo || strings.Contains(line.Text, "failed to")
+		isError := componentlog.Parse(line.Text).Level != componentlog.Info || strings.Contains(line.Text, "failed to")
 		if !isError || routine.MatchString(line.Text) {
 			continue
 		}

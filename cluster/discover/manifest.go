@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"iter"
+	"maps"
 	"os"
 	"path"
 	"slices"
@@ -227,22 +229,35 @@ func words(c corev1.Container) []string {
 }
 
 // ParseFlags parses --k=v and --k v. The last value of a flag wins.
-func ParseFlags(words []string) map[string]string {
-	out := map[string]string{}
-	for i, w := range words {
-		name, ok := strings.CutPrefix(w, "--")
-		if !ok {
-			if name, ok = strings.CutPrefix(w, "-"); !ok {
+func ParseFlags(words []string) map[string]string { return maps.Collect(flagsIn(words)) }
+
+// flagsIn yields each name with its value, which is empty for a switch.
+func flagsIn(words []string) iter.Seq2[string, string] {
+	return func(yield func(name, value string) bool) {
+		for i, w := range words {
+			if !strings.HasPrefix(w, "-") {
 				continue
 			}
+
+			name, value, has := strings.Cut(strings.TrimPrefix(w[1:], "-"), "=")
+			if !has && i+1 < len(words) && !strings.HasPrefix(words[i+1], "-") {
+				value = words[i+1]
+			}
+			if !yield(name, strings.Trim(value, `"'`)) {
+				return
+			}
 		}
-		name, value, has := strings.Cut(name, "=")
-		if !has && i+1 < len(words) && !strings.HasPrefix(words[i+1], "-") {
-			value = words[i+1]
-		}
-		out[name] = strings.Trim(value, `"'`)
 	}
-	return out
+}
+
+// FlagValues is like [Flags], but keeps every value of a flag that is repeated.
+func FlagValues(c corev1.Container) map[string][]string {
+	values := map[string][]string{}
+	for name, value := range flagsIn(words(c)) {
+		values[name] = append(values[name], value)
+	}
+
+	return values
 }
 
 // Flags returns the flags of a container's command.

@@ -25,8 +25,9 @@ func newDoctor(f *flags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Check connectivity, certificates, permissions and this node",
-		Long: `Check the API server, etcd's members, the certificates, your permissions and, on
-a control-plane node, its components.
+		Long: `Check the API server, the leaders of the scheduler and the controller manager,
+etcd's members, the certificates, your permissions and, on a control-plane node,
+its components.
 
 Exits 1 if one of them is down, an etcd member serves wrong data or a
 certificate is not valid, or if an etcd that a flag, an environment variable or
@@ -96,15 +97,21 @@ func runDoctor(ctx context.Context, f *flags, out string, onlyFailures bool) err
 	}
 	var d diagnosis
 	var wg sync.WaitGroup
+	examineNode := sync.OnceValue(func() *outage.Report {
+		if h := host.Find(c); h != nil && h.Serves() {
+			return outage.Explain(outage.Gather(ctx, h, c))
+		}
+		return nil
+	})
+
 	var hostFailures []string
-	if h := host.Find(c); h != nil && h.Serves() {
-		wg.Go(func() {
-			r := outage.Explain(outage.Gather(ctx, h, c))
+	wg.Go(func() {
+		if r := examineNode(); r != nil {
 			d.Host, hostFailures = reportOf(r), failuresOf(r)
-		})
-	}
+		}
+	})
 	wg.Go(func() { d.Prometheus = examinePrometheus(ctx, f, c) })
-	d.Report = doctor.Examine(ctx, c, namespace)
+	d.Report = doctor.ExamineOnNode(ctx, c, namespace, examineNode)
 	wg.Wait()
 	d.Failures = slices.Insert(d.Failures, 0, hostFailures...) // what is down on the node is the cause of the rest
 
@@ -134,6 +141,9 @@ func (d diagnosis) printFailures() {
 	}
 	if pending := d.Pending(); len(pending) > 0 {
 		sayWrapped("PENDING", "etcd: timed out waiting for "+strings.Join(pending, ", "))
+	}
+	if k := d.Kubernetes; k != nil && len(k.Pending) > 0 {
+		sayWrapped("PENDING", "timed out waiting for "+strings.Join(k.Pending, ", "))
 	}
 }
 

@@ -80,6 +80,9 @@ func Plural(n int, what string) string {
 	return Count(n) + " " + what + "s"
 }
 
+// WithPeriod ends a text that somebody else wrote with exactly one period.
+func WithPeriod(text string) string { return strings.TrimRight(text, ". \n") + "." }
+
 // IsAre is like Plural, followed by the verb: "1 pod is", "3 pods are".
 func IsAre(n int, what string) string {
 	if n == 1 {

@@ -18,6 +18,7 @@ import (
 	"fathom/internal/run"
 	"fathom/test/kit/testsandbox"
 	"fathom/watchers"
+	"fathom/watchers/controlplane"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 	"fathom/watchers/podlogs"
@@ -86,7 +87,9 @@ func testTables(t *testing.T, c *sandbox) {
 func testPictures(t *testing.T, c *sandbox) {
 	h := c.hub(t)
 	o := summary.DeriveOverview(h, "", nil, func(o *summary.Overview, _ map[string]kinds.Amount) *summary.Overview { return o })
-	p, cp := summary.DerivePlacement(h, "", func(p *summary.Placement) *summary.Placement { return p }), summary.OpenControlPlane(h)
+	p := summary.DerivePlacement(h, "", func(p *summary.Placement) *summary.Placement { return p })
+	cp := controlplane.NewCollector(h)
+	defer cp.Probe()()
 	within(t, func() string { return fmt.Sprintf("overview: %+v", o.Snapshot()) }, func() bool {
 		s := o.Snapshot()
 		return s.State.Phase == feed.Live && len(s.Value.Nodes) > 0 && s.Value.Pods.Total > 0 && s.Value.Workloads > 0
@@ -107,7 +110,8 @@ func testPictures(t *testing.T, c *sandbox) {
 	}
 	within(t, func() string { return fmt.Sprintf("control plane: %+v", cp.Snapshot()) }, func() bool {
 		s := cp.Snapshot()
-		return s.Livez.OK && s.Readyz.OK && len(s.Readyz.Checks) > 5 && s.Leases[0].Holder != "" && s.Leases[1].Holder != "" && s.Version != ""
+		isHeld := func(name string) bool { return s.LeaseNamed(name) != nil && s.LeaseNamed(name).Holder != "" }
+		return !s.Heartbeat.LastOK.IsZero() && s.Readiness.Code == 200 && isHeld(controlplane.Scheduler) && isHeld(controlplane.ControllerManager) && s.Version != ""
 	})
 	t.Logf("control plane %+v", cp.Snapshot())
 }

@@ -99,7 +99,7 @@ func ExplainFault(env *views.Env, f *diagnosis.Fault) tea.Cmd {
 	case f.Of == diagnosis.Release:
 		return views.Open(pane.Ref{View: "helm", Namespace: f.Namespace, Object: pane.Object{Name: helm.SecretName(f.Name, 1)}})
 	case f.Of == diagnosis.Etcd:
-		return views.Open(pane.Ref{View: "members", Object: pane.Object{UID: f.Etcd.Member}})
+		return views.Open(pane.Ref{View: "members", Object: pane.Object{UID: f.Plane.Member}})
 	case f.Of == diagnosis.APIServer:
 		return views.Open(pane.Ref{View: "pods", Namespace: "kube-system", Filter: "kube-apiserver-"})
 	case f.Of == diagnosis.Lease, f.Of == diagnosis.Component:

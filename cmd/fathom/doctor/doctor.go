@@ -1,4 +1,4 @@
-// Package doctor reports what fathom can reach, with which certificates and permissions, and how etcd is doing.
+// Package doctor reports what fathom can reach, with which certificates and permissions, and how the control plane is doing.
 package doctor
 
 import (
@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"fathom/analysis/outage"
 	"fathom/analysis/raft"
 	"fathom/cluster"
 )
@@ -47,6 +48,10 @@ type KubeReport struct {
 	Partial   []string        `json:"partial,omitempty"` // groups that could not be discovered
 	Error     string          `json:"error,omitempty"`
 	Failure   cluster.Failure `json:"failure,omitempty"` // the class of Error
+
+	// These come from [controlplane.Report].
+	Components []ComponentReport `json:"components,omitempty"`
+	Pending    []string          `json:"pending,omitempty"` // what had not been decided at the timeout
 }
 
 func (k *KubeReport) fail(err error) {
@@ -128,11 +133,18 @@ type AccessReport struct {
 // two. It changes nothing, and works in read-only mode too. It checks permissions for one namespace or, if it is
 // empty, for all of them.
 func Examine(ctx context.Context, c *cluster.Cluster, namespace string) Report {
+	return ExamineOnNode(ctx, c, namespace, func() *outage.Report { return nil })
+}
+
+// ExamineOnNode is [Examine] on a control-plane node. awaitNode returns what that shows, or nil.
+func ExamineOnNode(ctx context.Context, c *cluster.Cluster, namespace string, awaitNode func() *outage.Report) Report {
 	d := &doctor{c: c, namespace: namespace, Report: Report{
 		ReadOnly: c.ReadOnly(), Identity: c.Identity(), Certificates: []CertificateReport{}, Access: []AccessReport{}, Missing: append([]cluster.Missing{}, c.Missing()...),
 	}}
 	var wg sync.WaitGroup
+	judgeControlPlane := func(*raft.Report, *outage.Report) {}
 	if c.Kube() != nil {
+		judgeControlPlane = d.watchControlPlane(ctx)
 		wg.Go(func() { d.kube(ctx) })
 	}
 	if c.Etcd() != nil {
@@ -142,6 +154,7 @@ func Examine(ctx context.Context, c *cluster.Cluster, namespace string) Report {
 	}
 	wg.Go(func() { c.Recognize(ctx) })
 	wg.Wait()
+	judgeControlPlane(d.verdicts, awaitNode())
 	d.recognized(c.Recognition())
 	slices.SortFunc(d.Certificates, func(a, b CertificateReport) int { return strings.Compare(a.Use+a.Source, b.Use+b.Source) })
 	if !d.reachable() {

@@ -59,6 +59,9 @@ func (r Report) sections() []section {
 	if r.Kubernetes != nil {
 		all = append(all, r.Kubernetes.section())
 	}
+	if r.Kubernetes != nil && len(r.Kubernetes.Components) > 0 {
+		all = append(all, r.Kubernetes.componentSection())
+	}
 	if r.Etcd != nil {
 		all = append(all, r.Etcd.section())
 	}

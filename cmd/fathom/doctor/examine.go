@@ -28,6 +28,8 @@ type doctor struct {
 	c         *cluster.Cluster
 	namespace string // for the questions about permissions; empty for all
 
+	verdicts *raft.Report // nil unless etcd was judged
+
 	Report
 	mu sync.Mutex // for the certificates; each of the other parts has one goroutine
 }
@@ -142,19 +144,25 @@ func (d *doctor) etcd(ctx context.Context) {
 	}
 
 	if slices.ContainsFunc(d.Etcd.Endpoints, func(p EndpointReport) bool { return !p.needsLogin }) {
-		d.Etcd.addHealth(awaitVerdicts(ctx, monitor))
+		limited, done := awaitingVerdicts(ctx)
+		defer done()
+
+		d.verdicts = monitor.Settled(limited)
+		d.Etcd.addHealth(d.verdicts)
 	}
 }
 
-// awaitVerdicts suspends the default timeout, which is for servers that do not answer.
-func awaitVerdicts(ctx context.Context, monitor *raft.Monitor) *raft.Report {
-	defer stall.Exclude(ctx)()
-
+// awaitingVerdicts suspends the default timeout, which is for servers that do not answer.
+func awaitingVerdicts(ctx context.Context) (_ context.Context, done func()) {
+	resume := stall.Exclude(ctx)
 	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer time.AfterFunc(raft.LongestPending, cancel).Stop()
+	limit := time.AfterFunc(raft.LongestPending, cancel)
 
-	return monitor.Settled(ctx)
+	return ctx, func() {
+		limit.Stop()
+		cancel()
+		resume()
+	}
 }
 
 func (d *doctor) endpoint(ctx context.Context, m *cluster.Member, known []*pb.Member) EndpointReport {
@@ -215,7 +223,7 @@ var needs = []struct {
 	{cluster.Access{Verb: "list", Resource: "events"}, "events, Pending pod diagnosis", false},
 	{cluster.Access{Verb: "list", Group: "apps", Resource: "deployments"}, "workloads", false},
 	{cluster.Access{Verb: "list", Group: "batch", Resource: "jobs"}, "workloads", false},
-	{cluster.Access{Verb: "get", Group: "coordination.k8s.io", Resource: "leases", Namespace: "kube-system"}, "control-plane leaders", false},
+	{cluster.Access{Verb: "list", Group: "coordination.k8s.io", Resource: "leases", Namespace: "kube-system"}, "control-plane leaders", false},
 	{cluster.Access{Verb: "get", Resource: "pods", Subresource: "log"}, "logs", false},
 	{cluster.Access{Verb: "list", Resource: "secrets"}, "secrets (values stay masked)", false},
 	{cluster.Access{Verb: "delete", Resource: "pods"}, "delete pod", true},

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"fathom/cluster"
+	collect "fathom/watchers/controlplane"
 )
 
 // findFailures returns a line for each thing that does not work. A missing permission is none, and neither is a missing
@@ -83,17 +84,24 @@ func (r *EtcdPodsReport) unreadMetrics() (all []string) {
 	return all
 }
 
+// failures has the components that are down. Without a verdict against the API server, it also has a request that has failed.
 func (k *KubeReport) failures() (all []string) {
-	isFailing := k.Failure != "" && k.Failure != cluster.Forbidden // a proxy may answer for a server that is down
-	if !k.Reachable || isFailing {
-		all = append(all, "API server "+k.Server+": "+k.Error)
+	for _, c := range k.Components {
+		switch {
+		case !c.isDown:
+		case c.Name == collect.APIServer:
+			all = append(all, "API server "+k.Server+": "+c.Cause+": "+c.Text)
+		default:
+			all = append(all, c.Text)
+		}
 	}
 
-	for _, check := range k.Readyz {
-		if !check.OK {
-			all = append(all, "API server "+k.Server+": readyz "+check.Name+" fails: "+check.Why)
-		}
+	isUnread := !k.Reachable || k.Failure != "" && k.Failure != cluster.Forbidden
+	if isUnread && !k.isDown() {
+		all = append(all, "API server "+k.Server+": "+k.Error)
 	}
 
 	return all
 }
+
+func (k *KubeReport) isDown() bool { return len(k.Components) > 0 && k.Components[0].isDown }

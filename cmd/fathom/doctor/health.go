@@ -23,13 +23,21 @@ type MemberReport struct {
 
 // FindingReport is a finding about etcd.
 type FindingReport struct {
-	Kind     string   `json:"kind"`
-	Severity string   `json:"severity"`
-	Members  []string `json:"members"` // names
-	Text     string   `json:"text"`
-	Next     string   `json:"next"`
+	Kind     string         `json:"kind"`
+	Severity string         `json:"severity"`
+	Members  []string       `json:"members"` // names
+	Text     string         `json:"text"`
+	Next     string         `json:"next"`
+	Effects  []EffectReport `json:"effects"`
 
 	isFailure bool
+}
+
+// EffectReport is what follows from a finding.
+type EffectReport struct {
+	Kind    string   `json:"kind"`
+	Members []string `json:"members"` // names
+	Text    string   `json:"text"`
 }
 
 // addHealth adds the judge's verdicts to what is known about the endpoints.
@@ -52,9 +60,14 @@ func (e *EtcdReport) addHealth(r *raft.Report) {
 		isMissingLogin := len(f.Members) == 1 && e.needsLoginAt(r.Member(f.Members[0]).Endpoint)
 		isOutage := f.IsOutage() && !isMissingLogin
 
+		effects := []EffectReport{}
+		for _, effect := range f.Effects {
+			effects = append(effects, EffectReport{Kind: effect.Cause, Members: append([]string{}, r.Names(effect.Members)...), Text: effect.Why})
+		}
+
 		e.Findings = append(e.Findings, FindingReport{
 			Kind: f.Cause, Severity: f.Severity.String(), Members: append([]string{}, r.Names(f.Members)...), Text: f.Why, Next: f.Next,
-			isFailure: isOutage || f.HasExpiredCertificate(),
+			Effects: effects, isFailure: isOutage || f.HasExpiredCertificate(),
 		})
 	}
 }
@@ -101,6 +114,16 @@ func (p *EndpointReport) leadsTo(m *raft.Member) bool {
 func (p *EndpointReport) describe(m *raft.Member) {
 	p.Name = cmp.Or(m.Name, p.Name)
 
+	isOnlyLate := !p.Reachable && !p.Denied && m.Reachable && p.Endpoint == m.Endpoint
+	if isOnlyLate { // the judge's deadlines follow the member's latency
+		p.Reachable = true
+		p.Error = ""
+		p.LatencyMS = milliseconds(m.StatusRTT)
+		p.Version = m.Version
+		p.Learner = m.IsLearner
+		p.MemberID = m.ID()
+	}
+
 	switch {
 	case p.Reachable && m.Reachable:
 		p.Role, p.Leader = string(m.Role), m.Role == etcd.Leader
@@ -118,6 +141,9 @@ func (e *EtcdReport) healthSection() section {
 	s.note("", e.Quorum)
 	for _, f := range e.Findings {
 		s.note(strings.ToUpper(f.Severity)+": ", f.Text)
+		for _, effect := range f.Effects {
+			s.note("  effect: ", effect.Text)
+		}
 		s.note("  next: ", f.Next)
 	}
 	s.note("not checked: ", strings.Join(e.NotChecked, "; "))

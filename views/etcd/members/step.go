@@ -61,6 +61,8 @@ func (p *polled) describeStep(step raft.Step) string {
 		return "move the leadership to " + name
 	case raft.Promote:
 		return "promote " + name
+	case raft.UpdatePeers:
+		return "change the peer URL of " + name
 	case raft.Remove:
 		return "remove " + name
 	}

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
+	"fathom/analysis/controlplane"
 	"fathom/cluster"
 	"fathom/test/kit/testenv"
 	"fathom/test/kit/testorigin"
@@ -24,6 +25,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/watchers"
+	collect "fathom/watchers/controlplane"
 	"fathom/watchers/kinds"
 	"fathom/watchers/summary"
 )
@@ -212,15 +214,21 @@ func open(t *testing.T, o *testorigin.Origin, namespace string, d time.Duration)
 func (w world) shown(t *testing.T) *overview {
 	p := open(t, w.origin(), w.namespace, 4*time.Minute+40*time.Second)
 	now := time.Now()
-	ok := summary.Probe{OK: true, Code: 200, RTT: 3 * time.Millisecond, At: now}
-	p.data.plane = &summary.ControlPlaneSnapshot{Gen: 3, Version: "v1.36.3", State: testviews.Live(), Livez: ok, Readyz: ok}
-	for _, name := range []string{"kube-controller-manager", "kube-scheduler"} {
-		l := summary.Lease{Name: name, Found: true, Holder: "cp-1_5a0b7a2e", Renewed: now.Add(-time.Second), Seen: now, Duration: 15 * time.Second, CheckedAt: now}
-		if w.tenant {
-			l = summary.Lease{Name: name, Err: "leases is forbidden"}
-		}
-		p.data.plane.Leases = append(p.data.plane.Leases, l)
+	facts := collect.Snapshot{
+		Now: now, HasAPIServer: true, HasHeartbeat: true, IsProbed: true, HasPods: w.namespace == "", Version: "v1.36.3",
+		Heartbeat: watchers.Health{LastOK: now, RTT: 3 * time.Millisecond},
+		Readiness: collect.Readiness{At: now, Code: 200, RTT: 3 * time.Millisecond},
 	}
+	facts.LeaseState = feed.State{Phase: feed.Denied}
+	if !w.tenant {
+		facts.LeaseState = testviews.Live()
+		for _, name := range []string{collect.Scheduler, collect.ControllerManager} {
+			lease := &collect.Lease{Meta: kinds.Meta{Name: name}, Holder: "cp-1_5a0b7a2e", Renewed: now.Add(-time.Second), Duration: 15 * time.Second}
+			facts.Leases = append(facts.Leases, lease)
+		}
+	}
+
+	p.data.plane = controlplane.Judge(controlplane.Facts{Snapshot: facts})
 	if w.tenant {
 		return p
 	}
@@ -246,8 +254,19 @@ func loseMember(d *data) {
 
 // weakenPlane fails the API server's readiness, and lets the scheduler's lease expire.
 func weakenPlane(d *data) {
-	d.plane.Readyz = summary.Probe{Code: 500, At: time.Now(), Checks: []cluster.Check{{Name: "ping", OK: true}, {Name: "etcd"}, {Name: "informer-sync"}}}
-	l := &d.plane.Leases[1]
-	l.Renewed = time.Now().Add(-40 * time.Second)
-	l.Seen = l.Renewed
+	facts := d.plane.Facts
+	facts.Readiness = collect.Readiness{At: time.Now(), Code: 500, Failing: []string{"etcd", "informer-sync"}}
+	facts.LeaseNamed(collect.Scheduler).Renewed = time.Now().Add(-50 * time.Second)
+
+	d.plane = controlplane.Judge(facts)
+}
+
+// stopAPIServer makes it refuse connections since a time.
+func stopAPIServer(d *data, since time.Time) {
+	facts := d.plane.Facts
+	facts.Heartbeat = watchers.Health{Down: true, Failure: cluster.Down, Cause: "connection refused", Why: "connection refused", LastOK: since}
+	facts.Service = collect.Service{LeaseState: feed.State{Phase: feed.Stale, Since: since}}
+
+	d.plane = controlplane.Judge(facts)
+	d.health = facts.Heartbeat
 }

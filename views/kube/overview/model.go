@@ -5,6 +5,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"fathom/analysis/controlplane"
 	"fathom/analysis/diagnosis"
 	"fathom/analysis/outage"
 	"fathom/analysis/raft"
@@ -32,15 +33,14 @@ type data struct {
 	version    string // of the API server, if it was saved with the objects
 	pic        *watchers.DerivedSnapshot[picture]
 	faults     *feed.Snapshot
-	ofPlane    []*diagnosis.Fault // the faults of the control plane
-	unreadLogs int                // of failing pods
+	unreadLogs int // of failing pods
 	leftOut    diagnosis.Unmeasured
 	starting   int                                    // workloads that are no fault yet
 	workloads  [len(workloadResources)]*feed.Snapshot // nil unless they are listed
 	usage      *metrics.Usages                        // of the nodes if the whole cluster is shown, otherwise of the pods
 	history    metrics.History                        // of the same
 	quotas     *summary.Quotas                        // nil if they are not known
-	plane      *summary.ControlPlaneSnapshot          // nil at first
+	plane      *controlplane.Report                   // nil at first
 	health     watchers.Health
 	etcd       *raft.Report     // nil without etcd
 	host       *outage.Report   // nil unless this is a control-plane node
@@ -105,26 +105,33 @@ func (d *data) state() feed.State {
 	}
 
 	if d.plane != nil && !d.saved { // a saved state does not show it
-		add(d.plane.State)
+		add(d.planeState())
 
-		for _, lease := range d.plane.Leases {
-			gap := coverage.Gap{Resource: "leases.coordination.k8s.io", Level: lease.Level, Why: lease.Err}
-			if gap.Level == coverage.Forbidden {
-				gap.Why = "forbidden"
-			}
-			if lease.Pending() && d.health.Sick {
-				gap.Level = coverage.Failed
-				gap.Why = d.health.Why
-			}
-			if gap.Fails() || d.namespace == "" {
-				gaps = append(gaps, gap)
-			}
+		gap := d.plane.LeaseState.Gap("leases.coordination.k8s.io")
+		if d.plane.LeaseState.Loading() && d.health.Sick {
+			gap.Level = coverage.Failed
+			gap.Why = d.health.Why
+		}
+		if gap.Fails() || d.namespace == "" && !d.plane.LeaseState.Loading() {
+			gaps = append(gaps, gap)
 		}
 	}
 	if d.etcd != nil {
 		add(d.etcd.State)
 	}
 	return st.With(gaps...)
+}
+
+// planeState is stale while the API server is down, even if the objects come from etcd.
+func (d *data) planeState() feed.State {
+	switch {
+	case !d.health.Down:
+		return feed.State{Phase: feed.Live}
+	case d.health.LastOK.IsZero():
+		return feed.State{Phase: feed.Connecting, Why: d.health.Why}
+	}
+
+	return feed.State{Phase: feed.Stale, Since: d.health.LastOK, Why: d.health.Why}
 }
 
 // countedResources are those of [summary.DeriveOverview].

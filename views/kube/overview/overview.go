@@ -4,12 +4,12 @@ package overview
 
 import (
 	"cmp"
-	"slices"
 	"sync/atomic"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
 
+	"fathom/analysis/controlplane"
 	"fathom/analysis/diagnosis"
 	"fathom/internal/safe"
 	"fathom/keymap"
@@ -42,12 +42,13 @@ type overview struct {
 
 // sources are what an open overview reads. Which of the optional ones it needs depends on what the user may see.
 type sources struct {
-	since     time.Time
-	pic       *watchers.Derived[picture]
-	plane     *summary.ControlPlane
-	faults    *feed.Feed
-	workloads [len(workloadResources)]*feed.Feed
-	troubled  *feed.Feed // pods; only for print
+	since       time.Time
+	pic         *watchers.Derived[picture]
+	plane       *controlplane.Monitor
+	stopProbing func()
+	faults      *feed.Feed
+	workloads   [len(workloadResources)]*feed.Feed
+	troubled    *feed.Feed // pods; only for print
 
 	nodeUsage, podUsage polled[metrics.Usages]
 	quotas              polled[summary.Quotas]
@@ -116,7 +117,8 @@ func (p *overview) Open() {
 		return
 	}
 	p.search = kube.WatchIncidents(p.env, p.ref.Namespace)
-	s := &sources{since: time.Now(), plane: summary.OpenControlPlane(h), faults: p.search.Feed(kube.WorstIncidentFirst())}
+	s := &sources{since: time.Now(), plane: p.env.ControlPlane(), faults: p.search.Feed(kube.WorstIncidentFirst())}
+	s.stopProbing = s.plane.Probe()
 	s.mapped.Store(p.data.pic.Value.usage)
 	s.pic = summary.DeriveOverview(h, p.ref.Namespace, s.countsNode, func(o *summary.Overview, onNodes map[string]kinds.Amount) *picture {
 		return &picture{*o, mapOf(o.Nodes, onNodes, o.AllPods, s.mapped.Load(), h.Now())}
@@ -152,7 +154,7 @@ func (p *overview) Close() {
 	}
 	p.search.Close()
 	s.pic.Close()
-	s.plane.Close()
+	s.stopProbing()
 	s.nodeUsage.close()
 	s.podUsage.close()
 	s.quotas.close()
@@ -164,15 +166,10 @@ func (p *overview) Sync() bool {
 		if pic := s.pic.Snapshot(); pic.Gen > 0 { // what was seen before stays until there is something new
 			take(&d.pic, pic, &changed)
 		}
-		if plane := s.plane.Snapshot(); plane.Gen > 0 || d.plane == nil {
-			take(&d.plane, plane, &changed)
-		}
+		take(&d.plane, s.plane.Report(), &changed)
 		take(&d.faults, s.faults.Snapshot(), &changed)
 		if unread, starting := p.search.UnreadLogs(), len(p.search.Starting()); unread != d.unreadLogs || starting != d.starting {
 			d.unreadLogs, d.starting, changed = unread, starting, true
-		}
-		if ofPlane := p.search.ControlPlane(); !slices.Equal(ofPlane, d.ofPlane) {
-			d.ofPlane, changed = ofPlane, true
 		}
 		if unmeasured := p.search.Unmeasured(); unmeasured != d.leftOut {
 			d.leftOut, changed = unmeasured, true

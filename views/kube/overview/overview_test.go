@@ -55,8 +55,9 @@ var situations = map[string]func(*testing.T) *overview{
 		for k := range d.pic.States {
 			pic.States[k] = stale
 		}
-		pic.State, found.State, d.plane.State, d.health.LastOK = stale, stale, stale, stale.Since
-		d.pic, d.faults, d.plane.Livez = &pic, &found, summary.Probe{At: time.Now(), Err: "connection refused", Failure: cluster.Down}
+		pic.State, found.State = stale, stale
+		d.pic, d.faults = &pic, &found
+		stopAPIServer(d, stale.Since)
 		d.etcd = testraft.New(3, time.Now()).LoseQuorum().Report()
 		return p
 	},

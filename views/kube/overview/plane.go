@@ -9,19 +9,17 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"fathom/analysis/diagnosis"
-	"fathom/cluster"
+	"fathom/analysis/controlplane"
 	"fathom/internal/figure"
+	"fathom/internal/finding"
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
 	"fathom/views"
 	"fathom/views/kube"
 	"fathom/views/list"
-	"fathom/watchers"
-	"fathom/watchers/feed"
+	collect "fathom/watchers/controlplane"
 	"fathom/watchers/kinds"
-	"fathom/watchers/summary"
 )
 
 // planePanel has the control plane and etcd: in a line or a few while they are well, and whatever is not with all that is known. It is
@@ -148,120 +146,65 @@ func (d *data) planeLines(now time.Time) []line {
 	if !d.api || d.serverless {
 		return []line{{id: "api", name: "API server", status: "not found", detail: "pass --kubeconfig or --context"}}
 	}
-	ofAPI := slices.Concat(d.planeFaults(diagnosis.APIServer, ""), d.planeFaults(diagnosis.Component, "kube-apiserver"))
-	out := []line{d.apiLine(now).withFaults(ofAPI)}
-	if d.plane != nil {
-		for _, l := range slices.Backward(d.plane.Leases) { // the scheduler first
-			faults := slices.Concat(d.planeFaults(diagnosis.Lease, l.Name), d.planeFaults(diagnosis.Component, l.Name))
-			out = append(out, d.withoutUnprovedPass(leaseLine(l, now)).withFaults(faults))
-		}
-	}
-	return out
-}
-
-// withoutUnprovedPass is for the overview of a namespace, whose search does not judge a component's replicas.
-func (d *data) withoutUnprovedPass(l line) line {
-	if d.namespace != "" && l.level == theme.Good {
-		l.level, l.status = theme.Default, "has a leader"
-	}
-
-	return l
-}
-
-// planeFaults returns those of one object or, without a name, of all of a resource.
-func (d *data) planeFaults(of kinds.Resource, name string) []*diagnosis.Fault {
-	return slices.DeleteFunc(slices.Clone(d.ofPlane), func(f *diagnosis.Fault) bool {
-		hasOtherName := name != "" && f.Name != name
-		return f.Of != of || hasOtherName
-	})
-}
-
-// withFaults withdraws a pass. A probe sees only one API server, and a Lease only its present holder.
-func (l line) withFaults(faults []*diagnosis.Fault) line {
-	if len(faults) == 0 || l.level == theme.Bad {
-		return l
-	}
-
-	var facts []string
-	for _, f := range faults {
-		facts = append(facts, f.Name+": "+f.Short)
-	}
-
-	l.level = views.VerdictStyle(faults[0].Verdict)
-	l.status = faults[0].Cause
-	l.detail = strings.Join(facts, " · ")
-	l.ref = &pane.Ref{View: "faults"}
-
-	return l
-}
-
-func (d *data) apiLine(now time.Time) line {
-	l := line{id: "api", name: "API server", vital: true, ref: &pane.Ref{View: "leases.coordination.k8s.io", Namespace: "kube-system", Filter: "apiserver-"}}
 	if d.plane == nil {
-		l.level, l.status, l.detail = theme.Pending, "waiting", d.health.Why
-		return l
+		return []line{{id: "api", name: "API server", vital: true, level: theme.Pending, status: controlplane.StateAsking}}
 	}
-	livez, readyz := d.plane.Livez, d.plane.Readyz
-	l.at = livez.At
-	var facts []string
-	if d.plane.Version != "" {
-		facts = append(facts, d.plane.Version)
+
+	return []line{
+		apiLine(d.plane, now),
+		leaseLine(collect.Scheduler, d.plane.Scheduler, d.plane, now),
+		leaseLine(collect.ControllerManager, d.plane.ControllerManager, d.plane, now),
 	}
-	isFailing := max(livez.Code, readyz.Code) >= 500
+}
+
+// withVerdict gives a line the status of a component that is not known to be fine.
+func (l line) withVerdict(v finding.Verdict, facts ...string) line {
+	l.status = cmp.Or(v.Cause, "ok")
+	l.detail = strings.Join(slices.DeleteFunc(append([]string{v.Fact}, facts...), func(fact string) bool { return fact == "" }), " · ")
+
 	switch {
-	case livez.At.IsZero():
-		l.level, l.status, l.detail = theme.Pending, "waiting", d.health.Why
-		return l
-	case d.health.Failure == cluster.LoginNeeded:
-		l.level, l.status = theme.Bad, string(cluster.LoginNeeded)
-		facts = append([]string{d.health.Why}, facts...)
-	case livez.Failure == cluster.LoginNeeded:
-		l.level, l.status = theme.Bad, string(cluster.LoginNeeded)
-		facts = append([]string{livez.Err}, facts...)
-	case livez.Code == 0:
-		l.level, l.status = theme.Bad, string(cmp.Or(livez.Failure, cluster.Unreachable))
-		if d.health.Down { // only the heartbeat tells a server that hangs from one that cannot be reached
-			l.status = d.health.Name()
-		}
-		facts = append([]string{livez.Err}, facts...)
-		if !d.health.LastOK.IsZero() {
-			facts = append([]string{"last response " + figure.Age(now.Sub(d.health.LastOK)) + " ago"}, facts...)
-		}
-	case livez.Failure == cluster.Throttled, d.health.Failure == cluster.Throttled && !isFailing:
-		l.level, l.status = theme.Warn, string(cluster.Throttled)
-		facts = append([]string{"429: " + cluster.Throttled.NextStep()}, facts...)
-	case livez.Code == 403:
-		l.level, l.status = theme.Default, "health denied"
-		facts = append(facts, "forbidden: cannot get /livez")
-	case !livez.OK:
-		l.level, l.status = theme.Bad, "not live"
-		facts = append([]string{"livez: " + failing(livez)}, facts...)
-	case !readyz.OK && !readyz.At.IsZero():
-		l.level, l.status = theme.Bad, "not ready"
-		facts = append([]string{"readyz: " + failing(readyz)}, facts...)
-	default:
-		l.level, l.status, l.brief = theme.Good, "ok", kube.JoinDotted(d.plane.Version, millis(livez.RTT))
-		facts = append(facts, "livez "+millis(livez.RTT))
-		if !readyz.At.IsZero() {
-			facts = append(facts, "readyz "+millis(readyz.RTT))
-		}
+	case v.Health == finding.Fine:
+		l.level = theme.Good
+	case v.Health.IsFault():
+		l.level = views.VerdictStyle(v)
+		l.ref = &pane.Ref{View: "faults"}
+	case v.Health == finding.Progressing, v.Cause == controlplane.StateAsking, v.Cause == controlplane.StateLoggingIn:
+		l.level = theme.Pending
 	}
-	l.detail = strings.Join(facts, " · ")
+
 	return l
 }
 
-// failing returns the names of the failed checks.
-func failing(p summary.Probe) string {
-	var names []string
-	for _, c := range p.Checks {
-		if !c.OK {
-			names = append(names, c.Name)
-		}
+func apiLine(r *controlplane.Report, now time.Time) line {
+	l := line{id: "api", name: "API server", vital: true, at: cmp.Or(r.Readiness.At, r.Heartbeat.LastOK),
+		ref: &pane.Ref{View: "leases.coordination.k8s.io", Namespace: "kube-system", Filter: "apiserver-"}}
+
+	switch v := r.APIServer; {
+	case v.Health == finding.Fine:
+		l.brief = kube.JoinDotted(r.Version, millis(cmp.Or(r.Heartbeat.RTT, r.Readiness.RTT)))
+		return l.withVerdict(v, r.Version, latency("livez", r.Heartbeat.RTT), latency("readyz", r.Readiness.RTT))
+	case v.Cause == controlplane.StateDenied:
+		l = l.withVerdict(v, r.Version, v.Unread)
+		l.status = "health denied"
+		return l
+	case v.Health == finding.Down && !v.Since.IsZero():
+		return l.withVerdict(withoutSubject(v), "last response "+figure.Age(now.Sub(v.Since))+" ago", r.Version)
+	default:
+		return l.withVerdict(withoutSubject(v), r.Version)
 	}
-	if len(names) == 0 {
-		return cmp.Or(p.Err, fmt.Sprintf("HTTP %d", p.Code))
+}
+
+// withoutSubject leaves out of a fact what the line's name and status say.
+func withoutSubject(v finding.Verdict) finding.Verdict {
+	v.Fact = strings.TrimPrefix(v.Fact, "API server "+v.Cause+": ")
+	return v
+}
+
+func latency(endpoint string, took time.Duration) string {
+	if took == 0 {
+		return ""
 	}
-	return strings.Join(names, ", ")
+	return endpoint + " " + millis(took)
 }
 
 func millis(d time.Duration) string {
@@ -271,30 +214,18 @@ func millis(d time.Duration) string {
 	return fmt.Sprintf("%dms", d.Milliseconds())
 }
 
-func leaseLine(l summary.Lease, now time.Time) line {
-	out := line{id: "lease/" + l.Name, name: strings.TrimPrefix(l.Name, "kube-"), kind: "Lease", namespace: "kube-system", at: l.Renewed,
-		vital: true, short: map[string]string{"kube-controller-manager": "controllers"}[l.Name], brief: "running",
-		ref: &pane.Ref{View: "yaml", Namespace: "kube-system", Object: pane.Object{GVR: watchers.GVR("coordination.k8s.io", "v1", "leases"), Kind: "Lease",
-			Namespace: "kube-system", Name: l.Name}}}
-	switch {
-	case l.Pending():
-		out.level, out.status = theme.Pending, "waiting"
-	case !l.Found && strings.Contains(l.Err, "forbidden"):
-		out.level, out.status, out.detail = theme.Default, "denied", "forbidden: cannot get leases in kube-system"
-	case !l.Found:
-		out.level, out.status, out.detail = theme.Default, "unknown", "leader Lease: "+l.Err
-	case l.Expired():
-		out.level, out.status = theme.Bad, "lease expired"
-		out.detail = "last renewed " + figure.Age(now.Sub(l.Renewed)) + " ago · last holder " + l.Holder
-	case l.Holder == "":
-		out.level, out.status = theme.Bad, "no leader"
-	default:
-		out.level, out.status = theme.Good, "ok"
-		out.detail = "renewed " + figure.Age(max(0, now.Sub(l.Renewed))) + " ago · " + l.Holder
-		if l.Err != "" {
-			out.level, out.status, out.detail = theme.Warn, "unknown", "cannot read the leader Lease"
-			out.stale = aged(feed.State{Phase: feed.Stale, Since: l.CheckedAt}, now)
-		}
+func leaseLine(component string, v finding.Verdict, r *controlplane.Report, now time.Time) line {
+	l := line{id: "lease/" + component, name: strings.TrimPrefix(component, "kube-"), kind: "Lease", namespace: "kube-system",
+		vital: true, short: map[string]string{collect.ControllerManager: "controllers"}[component], brief: "running",
+		ref: &pane.Ref{View: "yaml", Namespace: "kube-system", Object: pane.Object{GVR: collect.Leases.GVR, Kind: "Lease",
+			Namespace: "kube-system", Name: component}}}
+
+	lease := r.LeaseNamed(component)
+	if lease == nil {
+		l.stale = aged(r.LeaseState, now)
+		return l.withVerdict(v)
 	}
-	return out
+
+	l.at = lease.Renewed
+	return l.withVerdict(v, "renewed "+figure.Age(max(0, now.Sub(lease.Renewed)))+" ago", lease.Holder)
 }

@@ -123,13 +123,13 @@ func (p *overview) answered() bool {
 	if !d.api {
 		return true
 	}
-	if p.open == nil || d.pic.Gen == 0 || d.plane == nil || d.plane.Livez.At.IsZero() || d.plane.Readyz.At.IsZero() {
+	if p.open == nil || d.pic.Gen == 0 || d.plane == nil || !d.plane.IsProbed {
 		return false
 	}
 	if d.pic.State.Phase == feed.Connecting && d.health.Down {
-		return d.plane.Livez.Code == 0 // no API server answers
+		return !d.health.Sick // no API server answers
 	}
-	if slices.ContainsFunc(d.plane.Leases, summary.Lease.Pending) && !d.health.Sick { // its cache has no single objects
+	if len(d.plane.Pending) > 0 {
 		return false
 	}
 	for _, st := range d.pic.States {

@@ -39,19 +39,21 @@ type Fault struct {
 	Involves string
 	// Follows are the IDs of the faults that explain this one if they exist, the most likely first.
 	Follows []string
-	// Etcd is zero unless Of is [Etcd].
-	Etcd EtcdFinding
+	// Plane is zero unless it is a fault of the control plane.
+	Plane PlaneFinding
 
 	Reason Reason
 	text   unique.Handle[string] // keeps Why shared with the equal faults of other passes and views
 }
 
-// EtcdFinding is what a finding of package raft has besides its verdict.
-type EtcdFinding struct {
-	Member   string // the row ID of the first member that it is about; may be empty
+// PlaneFinding is what a finding of package controlplane has besides its verdict.
+type PlaneFinding struct {
+	Member   string // the row ID of the first etcd member that it is about; may be empty
 	Evidence string
 	Place    int // among the findings, the most urgent first
 	IsOutage bool
+
+	IsOfEndpoint bool
 }
 
 // Links are the objects that a custom resource is tied to. Each name may be zero.

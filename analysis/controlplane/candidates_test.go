@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	collect "fathom/watchers/controlplane"
 	"fathom/watchers/kinds"
 	"fathom/watchers/podlogs"
 )
@@ -46,19 +47,20 @@ func TestRejectedCandidates(t *testing.T) {
 				PodState:    &kinds.PodState{},
 				Node:        "cp2",
 			}
-			lease := &Lease{Meta: kinds.Meta{Name: scheduler}, Holder: c.holder, Renewed: now, Duration: 15 * time.Second}
+			lease := &collect.Lease{Meta: kinds.Meta{Name: collect.Scheduler}, Holder: c.holder, Renewed: now, Duration: 15 * time.Second}
 
-			found := new(Judge).Find(Facts{
+			found := Judge(Facts{Snapshot: collect.Snapshot{
+				HasPods: true,
 				Now:     now,
 				Pods:    []*kinds.PodRow{pod},
 				Nodes:   map[string]*kinds.NodeRow{"cp2": {Meta: kinds.Meta{Name: "cp2"}}},
-				Service: Service{Leases: []*Lease{lease}},
-				Details: map[string]Details{"uid": {FromLog: FromLog{Rejection: RejectionIn(log, now)}}},
-			})
+				Service: collect.Service{Leases: []*collect.Lease{lease}},
+				Details: map[string]collect.Details{"uid": {FromLog: collect.FromLog{Rejection: collect.RejectionIn(log, now)}}},
+			}})
 
 			var got string
-			for _, f := range found.Faults {
-				start, _, _ := strings.Cut(f.Short, ":")
+			for _, f := range found.Findings {
+				start, _, _ := strings.Cut(f.Fact, ":")
 				got += start
 			}
 			if got != c.want {

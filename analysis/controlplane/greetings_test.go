@@ -5,6 +5,8 @@ import (
 
 	"fathom/cluster"
 	"fathom/test/kit/testraft"
+	"fathom/watchers"
+	collect "fathom/watchers/controlplane"
 )
 
 func TestAPIServersAreComparedByTheirGreetings(t *testing.T) {
@@ -32,7 +34,7 @@ func TestAPIServersAreComparedByTheirGreetings(t *testing.T) {
 		facts := threeNodes(func(*testraft.Cluster) {})
 		facts.Greetings = map[string]cluster.Greeting{"cp1": sound, "cp2": c.cp2, "cp3": c.cp3}
 		if c.isEndpointDown {
-			facts = Facts{Now: facts.Now, Etcd: facts.Etcd, Greetings: facts.Greetings, IsEndpointDown: true}
+			facts.Snapshot = collect.Snapshot{Now: facts.Now, HasPods: true, Greetings: facts.Greetings, Heartbeat: watchers.Health{Down: true}}
 		}
 
 		if got := describeFaults(facts); got != c.want {

@@ -5,10 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"fathom/analysis/diagnosis/internal/rules"
 	"fathom/analysis/raft"
 	"fathom/cluster"
+	"fathom/internal/figure"
 	"fathom/internal/finding"
+	collect "fathom/watchers/controlplane"
 	"fathom/watchers/etcd"
 	"fathom/watchers/kinds"
 )
@@ -36,102 +37,103 @@ func CanJudgeEtcd(r *raft.Report, isAPIServerReady bool) bool {
 func etcdID(f raft.Finding) string { return "etcd/" + f.Key() }
 
 // etcdFindings returns those that are incidents.
-func (p *pass) etcdFindings() []raft.Finding {
-	if p.Etcd == nil {
+func (j judge) etcdFindings() []raft.Finding {
+	if j.Etcd == nil {
 		return nil
 	}
 
-	return slices.DeleteFunc(slices.Clone(p.Etcd.Findings), func(f raft.Finding) bool { return f.Severity < finding.Warning })
+	return slices.DeleteFunc(slices.Clone(j.Etcd.Findings), func(f raft.Finding) bool { return f.Severity < finding.Warning })
 }
 
-func (p *pass) addEtcdFaults() {
-	for place, f := range p.etcdFindings() {
-		cause := p.etcdFault(etcdID(f), f)
-		cause.Etcd.Place = place
-		p.Faults = append(p.Faults, cause)
+// endpointPlace is below a lost quorum, and above etcd's other findings.
+const endpointPlace = 1
+
+func (j judge) addEtcdFindings() {
+	for place, f := range j.etcdFindings() {
+		cause := j.etcdFinding(etcdID(f), f)
+		cause.Place = endpointPlace + 1 + place
+		if f.Cause == raft.NoQuorum {
+			cause.Place = 0
+			cause.IsClusterWide = true
+		}
+		j.add(cause)
 
 		for _, effect := range f.Effects {
 			effect.Since = cmp.Or(effect.Since, f.Since)
-			victim := p.etcdFault(cause.UID+"/"+effect.Key(), effect)
+			affected := j.etcdFinding(cause.ID()+"/"+effect.Key(), effect)
 
-			p.Faults = append(p.Faults, victim)
-			p.link(victim.UID, cause.UID)
+			j.add(affected)
+			j.link(affected.ID(), cause.ID())
 		}
 
 		if len(f.Members) == 1 && f.Cause != raft.NoQuorum {
-			p.linkToMachine(f)
+			j.linkToMachine(f)
 		}
 	}
 }
 
-func (p *pass) etcdFault(id string, f raft.Finding) *rules.Fault {
-	why := rules.Reason{Cause: f.Cause, Short: f.Fact, Fact: f.Fact, Why: rules.WithPeriod(f.Why), Next: f.Next, Since: f.Since}
+func (j judge) etcdFinding(id string, f raft.Finding) Finding {
+	found := Finding{Finding: f.Finding, Kind: OfEtcd, Subject: kinds.Meta{UID: id, Name: j.subjectOf(f)}, IsOutage: f.IsOutage(), Evidence: f.Evidence}
+	found.Why = figure.WithPeriod(f.Why)
+	if len(f.Members) > 0 {
+		found.Member = f.Members[0]
+	}
+
 	if f.Cause == raft.Unreachable {
-		if node := p.nodeOf(p.Etcd.Member(f.Members[0])); node != nil {
-			why = withFatalError(why, node.Name, p.fatalErrorOn(node.Name, etcdPod))
+		if node := j.nodeOf(j.Etcd.Member(found.Member)); node != nil {
+			found.Finding = withFatalError(found.Finding, node.Name, j.fatalErrorOn(node.Name, collect.Etcd))
 		}
 	}
 
-	fault := why.Fault(kinds.Meta{UID: id, Name: p.subjectOf(f)}, rules.Etcd, f.Severity)
-	fault.Meaning, fault.Source = f.Meaning, f.Source
-	fault.Etcd.IsOutage = f.IsOutage()
-
-	if len(f.Members) > 0 {
-		fault.Etcd.Member = f.Members[0]
-	}
-	if len(f.Evidence) > 0 {
-		fault.Etcd.Evidence = "Evidence: " + rules.WithPeriod(strings.Join(f.Evidence, "; "))
-	}
-
-	return fault
+	return found
 }
 
 // subjectOf names the members that a finding is about.
-func (p *pass) subjectOf(f raft.Finding) string {
+func (j judge) subjectOf(f raft.Finding) string {
 	if len(f.Members) == 0 || f.Cause == raft.NoQuorum {
 		return "cluster"
 	}
 
-	return strings.Join(p.Etcd.Names(f.Members), ",")
+	return strings.Join(j.Etcd.Names(f.Members), ",")
 }
 
 // linkToMachine puts first what says more. That a member is silent or restarts is explained by its Node or its pod's log.
-func (p *pass) linkToMachine(f raft.Finding) {
-	member := p.Etcd.Member(f.Members[0])
-	node := p.nodeOf(member)
+func (j judge) linkToMachine(f raft.Finding) {
+	member := j.Etcd.Member(f.Members[0])
+	node := j.nodeOf(member)
 	if node == nil {
 		return
 	}
 
-	pod := p.podOn(node.Name, etcdPod)
+	pod := j.podOn(node.Name, collect.Etcd)
 	isOnlySilent := f.Cause == raft.Unreachable || f.Cause == raft.Restarts
 
 	switch {
-	case node.Lost && f.Cause == raft.Unreachable && !p.showsLife(member):
-		p.link(etcdID(f), node.ID())
+	case node.Lost && f.Cause == raft.Unreachable && !j.showsLife(member):
+		j.link(etcdID(f), node.ID())
 	case pod == nil:
-	case isOnlySilent && pod.ClassAt(p.Now) == kinds.PodFailing:
-		p.link(etcdID(f), pod.ID())
+	case isOnlySilent && pod.ClassAt(j.Now) == kinds.PodFailing:
+		j.link(etcdID(f), pod.ID())
 	case f.IsOutage() || hindersClients(f):
-		p.link(pod.ID(), etcdID(f))
+		j.link(pod.ID(), etcdID(f))
 	}
 }
 
 // nodeOf returns nil for an external member, and for nil.
-func (p *pass) nodeOf(m *raft.Member) *kinds.NodeRow {
+func (j judge) nodeOf(m *raft.Member) *kinds.NodeRow {
 	if m == nil {
 		return nil
 	}
 
-	return cmp.Or(p.Nodes[m.Name], p.Nodes[raft.WithoutSuffix(m.Name)])
+	return cmp.Or(j.Nodes[m.Name], j.Nodes[raft.WithoutSuffix(m.Name)])
 }
 
 // showsLife reports whether a member's machine is running. A refused connection proves that, too.
-func (p *pass) showsLife(m *raft.Member) bool {
+func (j judge) showsLife(m *raft.Member) bool {
 	if m.Reachable || m.Hearsay == raft.Connected {
 		return true
 	}
-	if len(m.Pulses) == 0 || p.Etcd.Forwarded {
+	if len(m.Pulses) == 0 || j.Etcd.Forwarded {
 		return false
 	}
 
@@ -139,14 +141,14 @@ func (p *pass) showsLife(m *raft.Member) bool {
 	return last.At.After(m.LastSeen) && slices.Contains([]cluster.PulseOutcome{cluster.Closed, cluster.Mute, cluster.Greeted}, last.Outcome)
 }
 
-func (p *pass) isOn(m *raft.Member, node string) bool {
-	own := p.nodeOf(m)
+func (j judge) isOn(m *raft.Member, node string) bool {
+	own := j.nodeOf(m)
 	return own != nil && own.Name == node
 }
 
 // isRunning reports whether etcd proves that a node's machine is running.
-func (p *pass) isRunning(node string) bool {
-	return p.Etcd != nil && slices.ContainsFunc(p.Etcd.Members, func(m *raft.Member) bool { return p.isOn(m, node) && p.showsLife(m) })
+func (j judge) isRunning(node string) bool {
+	return j.Etcd != nil && slices.ContainsFunc(j.Etcd.Members, func(m *raft.Member) bool { return j.isOn(m, node) && j.showsLife(m) })
 }
 
 // hindersClients reports whether a finding makes requests wait for seconds.
@@ -155,10 +157,10 @@ func hindersClients(f raft.Finding) bool {
 }
 
 // hindersNode reports whether a finding can keep the API server on a node from etcd. With stacked etcd, it uses only the local member.
-func (p *pass) hindersNode(f raft.Finding, node string) bool {
-	isLocal := slices.ContainsFunc(f.Members, func(id string) bool { return p.isOn(p.Etcd.Member(id), node) })
+func (j judge) hindersNode(f raft.Finding, node string) bool {
+	isLocal := slices.ContainsFunc(f.Members, func(id string) bool { return j.isOn(j.Etcd.Member(id), node) })
 	isLeader := slices.ContainsFunc(f.Members, func(id string) bool {
-		m := p.Etcd.Member(id)
+		m := j.Etcd.Member(id)
 		return m != nil && m.Role == etcd.Leader
 	})
 
@@ -170,9 +172,9 @@ func (p *pass) hindersNode(f raft.Finding, node string) bool {
 	return isOfAll || isLocalOutage || delaysWrites
 }
 
-func (p *pass) etcdCausesOn(node string) (ids []string) {
-	for _, f := range p.etcdFindings() {
-		if p.hindersNode(f, node) {
+func (j judge) etcdCausesOn(node string) (ids []string) {
+	for _, f := range j.etcdFindings() {
+		if j.hindersNode(f, node) {
 			ids = append(ids, etcdID(f))
 		}
 	}

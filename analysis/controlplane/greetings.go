@@ -8,28 +8,29 @@ import (
 	"slices"
 	"strings"
 
-	"fathom/analysis/diagnosis/internal/rules"
 	"fathom/analysis/raft"
 	"fathom/cluster"
+	"fathom/internal/figure"
 	"fathom/internal/finding"
+	collect "fathom/watchers/controlplane"
 	"fathom/watchers/kinds"
 )
 
 const defaultSecurePort = "6443"
 
-// APIServerAddresses returns where the API servers listen, by node. While no pods can be read, it tries the machines of etcd's
+// apiServerAddresses returns where the API servers listen, by node. While no pods can be read, it tries the machines of etcd's
 // members, which is where kubeadm runs them. A single API server has nothing to be compared with.
-func (f Facts) APIServerAddresses() map[string]string {
+func (f Facts) apiServerAddresses() map[string]string {
 	addresses := map[string]string{}
 	port := cmp.Or(f.Port, defaultSecurePort)
 
 	for _, pod := range f.Pods {
-		if runs(pod, apiServerPod) && pod.IP != "" {
+		if collect.Runs(pod, collect.APIServer) && pod.IP != "" {
 			addresses[pod.Node] = net.JoinHostPort(pod.IP, port)
 		}
 	}
 
-	if len(f.Pods) == 0 && f.IsEndpointDown && f.Etcd != nil {
+	if len(f.Pods) == 0 && f.Heartbeat.Down && f.Etcd != nil {
 		for _, m := range f.Etcd.Members {
 			if host := peerHost(m); host != "" {
 				addresses[m.GetName()] = net.JoinHostPort(host, port)
@@ -57,32 +58,32 @@ func peerHost(m *raft.Member) string {
 
 // findRefusedServers finds the API servers that serve, but that clients cannot use. What concerns half of them may be intended:
 // a firewall that only admits the load balancer, or a kubeconfig that names one node.
-func (p *pass) findRefusedServers() {
-	addresses := p.APIServerAddresses()
+func (j judge) findRefusedServers() {
+	addresses := j.apiServerAddresses()
 	nodes := slices.Sorted(maps.Keys(addresses))
-	sound := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return p.Greetings[node].Outcome != cluster.Greeted })
+	sound := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return j.Greetings[node].Outcome != cluster.Greeted })
 	isException := 2*len(sound) > len(nodes)
 
 	for _, node := range nodes {
-		greeting := p.Greetings[node]
+		greeting := j.Greetings[node]
 		host, _, _ := net.SplitHostPort(addresses[node])
 
 		isRefused := greeting.CertError != "" && isException
 		isBlocked := greeting.Outcome == cluster.NoRoute && isException
-		serves := slices.Contains(p.Addresses, host) && p.isRunning(node)
+		serves := slices.Contains(j.Addresses, host) && j.isRunning(node)
 
 		switch {
 		case greeting.HasExpired, isRefused:
-			p.addServerFault(node, rules.Reason{
-				Cause: "certificate",
-				Short: "serving " + strings.TrimPrefix(greeting.CertError, "x509: "),
-				Why:   "Clients refuse the serving certificate of kube-apiserver on " + node + ": " + rules.WithPeriod(greeting.CertError),
+			j.addServerFault(node, finding.Finding{
+				Cause: Certificate,
+				Fact:  "serving " + strings.TrimPrefix(greeting.CertError, "x509: "),
+				Why:   "Clients refuse the serving certificate of kube-apiserver on " + node + ": " + figure.WithPeriod(greeting.CertError),
 				Next:  "On " + node + ", issue apiserver.crt again, with the control-plane endpoint among its SANs (kubeadm certs renew apiserver, or certSANs).",
 			})
 		case isBlocked && serves:
-			p.addServerFault(node, rules.Reason{
-				Cause: "port blocked",
-				Short: "serves, but " + addresses[node] + " is unreachable from here",
+			j.addServerFault(node, finding.Finding{
+				Cause: PortBlocked,
+				Fact:  "serves, but " + addresses[node] + " is unreachable from here",
 				Why: "kube-apiserver on " + node + " is in Service default/kubernetes and its machine is running, but connections to " +
 					addresses[node] + " get no answer, unlike those to " + strings.Join(sound, ", ") + ".",
 				Next: "Check the firewall on " + node + " for this port.",
@@ -91,6 +92,6 @@ func (p *pass) findRefusedServers() {
 	}
 }
 
-func (p *pass) addServerFault(node string, why rules.Reason) {
-	p.Faults = append(p.Faults, why.Fault(kinds.Meta{UID: apiServerID(node) + "/" + why.Cause, Name: node}, rules.APIServer, finding.Warning))
+func (j judge) addServerFault(node string, why finding.Finding) {
+	j.add(newFinding(OfAPIServer, kinds.Meta{UID: apiServerID(node) + "/" + why.Cause, Name: node}, why))
 }

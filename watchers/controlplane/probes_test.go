@@ -19,12 +19,12 @@ func TestProbesAreComparedWithFlags(t *testing.T) {
 	} {
 		get := &corev1.HTTPGetAction{Host: "127.0.0.1", Port: intstr.FromString("probe-port")}
 		pod := &corev1.Pod{Spec: corev1.PodSpec{NodeName: "cp3", Containers: []corev1.Container{{
-			Name:         scheduler,
-			Command:      strings.Fields(scheduler + " " + flags),
+			Name:         Scheduler,
+			Command:      strings.Fields(Scheduler + " " + flags),
 			Ports:        []corev1.ContainerPort{{Name: "probe-port", ContainerPort: 10259}},
 			StartupProbe: &corev1.Probe{ProbeHandler: corev1.ProbeHandler{HTTPGet: get}},
 		}}}}
-		pod.Name = scheduler + "-cp3"
+		pod.Name = Scheduler + "-cp3"
 
 		if got := ProbeMismatchOf(pod); got != want {
 			t.Errorf("%s: got %q, want %q", flags, got, want)

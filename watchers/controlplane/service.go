@@ -1,6 +1,7 @@
 package controlplane
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -15,7 +16,7 @@ import (
 	"fathom/watchers/kinds"
 )
 
-// Leases is the resource of the faults of the scheduler and the controller manager.
+// Leases is their resource.
 var Leases = kinds.Resource{GVR: coordinationv1.SchemeGroupVersion.WithResource("leases"), Kind: "Lease", Namespaced: true}
 
 // identityLabel is on the Lease that each API server renews every ten seconds. It outlasts the server by an hour or two.
@@ -26,6 +27,9 @@ type Service struct {
 	Addresses []string // of the Service kubernetes
 	Port      string   // of its endpoints
 	Leases    []*Lease // in kube-system
+
+	LeaseState       feed.State // zero unless they are watched
+	IsServiceLoading bool
 }
 
 // Lease is the row of a Lease. Its times are on its holder's clock.
@@ -55,9 +59,14 @@ var (
 	addressesKey = watchers.Key{GVR: kinds.EndpointSlices(), Namespace: metav1.NamespaceDefault, Name: "kubernetes"}
 )
 
-// WatchService opens two watches. It leaves out what is not live, since an old Lease would look expired.
-func WatchService(hub *watchers.Hub) *watchers.Derived[Service] {
-	return watchers.Derive(hub, []watchers.Key{leasesKey, addressesKey}, 0, func(in watchers.Inputs) *Service {
+// watchService leaves out what is not live, since an old Lease would look expired.
+func watchService(hub *watchers.Hub, withAddresses bool) *watchers.Derived[Service] {
+	keys := []watchers.Key{leasesKey}
+	if withAddresses {
+		keys = append(keys, addressesKey)
+	}
+
+	return watchers.Derive(hub, keys, 0, func(in watchers.Inputs) *Service {
 		service := &Service{}
 
 		for _, row := range liveRows(in, leasesKey) {
@@ -76,6 +85,14 @@ func WatchService(hub *watchers.Hub) *watchers.Derived[Service] {
 	})
 }
 
+func serviceOf(latest *watchers.DerivedSnapshot[Service]) Service {
+	service := *latest.Value
+	service.LeaseState = latest.States[leasesKey]
+	service.IsServiceLoading = latest.Gen == 0 || slices.ContainsFunc(slices.Collect(maps.Values(latest.States)), feed.State.Loading)
+
+	return service
+}
+
 func liveRows(in watchers.Inputs, key watchers.Key) []feed.Row {
 	if in.State(key).Phase != feed.Live {
 		return nil
@@ -84,8 +101,8 @@ func liveRows(in watchers.Inputs, key watchers.Key) []feed.Row {
 	return in.Rows(key)
 }
 
-// leaseNamed returns nil if there is no such Lease.
-func (s Service) leaseNamed(name string) *Lease {
+// LeaseNamed returns nil if there is no such Lease.
+func (s Service) LeaseNamed(name string) *Lease {
 	for _, lease := range s.Leases {
 		if lease.Name == name {
 			return lease
@@ -95,9 +112,9 @@ func (s Service) leaseNamed(name string) *Lease {
 	return nil
 }
 
-// identityHost returns the host name of the API server that holds a Lease, or "" for any other Lease.
-func (l *Lease) identityHost() string {
-	if l.Labels.Get(identityLabel) != apiServerPod {
+// IdentityHost returns the host name of the API server that holds a Lease, or "" for any other Lease.
+func (l *Lease) IdentityHost() string {
+	if l.Labels.Get(identityLabel) != APIServer {
 		return ""
 	}
 
