@@ -35,7 +35,7 @@ func TestDoctorAsksAboutTheNamespace(t *testing.T) {
 	})
 	c := cluster.OpenServer(t, api.URL)
 	for namespace, want := range map[string][]string{
-		"shop": {`list +pods +shop +yes`, `get +pods/log +shop +yes`, `list +nodes +- +no`, `get +leases\S* +kube-system +no`},
+		"shop": {`list +pods +shop +yes`, `get +pods/log +shop +yes`, `list +nodes +- +no`, `list +leases\S* +kube-system +no`},
 		"data": {`list +pods +data +no`},
 		"":     {`list +pods +\(all\) +no`},
 	} {

@@ -89,12 +89,14 @@ func (b *heartbeat) run(ctx context.Context) {
 	opt := b.api.hub.opt
 	started := time.Now()
 	rotated := started
+	timeout := opt.BeatTimeout
 	for ctx.Err() == nil {
 		sent := time.Now()
-		code, err := b.ask(ctx, "/livez", opt.BeatTimeout)
+		code, err := b.ask(ctx, "/livez", timeout)
 		if ctx.Err() != nil {
 			return
 		}
+		timeout = nextTimeout(opt.BeatTimeout, time.Since(sent), err, b.health().Silent)
 		prev := b.health()
 		next := prev
 		switch silent := min(time.Since(prev.LastOK), time.Since(started)); {
@@ -152,6 +154,18 @@ func (b *heartbeat) run(ctx context.Context) {
 			rotated = started
 		}
 	}
+}
+
+// nextTimeout follows the latency of the last answer. While the server is silent, it allows for one that has only become slow.
+func nextTimeout(least, took time.Duration, err error, isSilent bool) time.Duration {
+	const margin, longest = 3, 4
+
+	isLate := errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, errNoConnection)
+	if err == nil || isLate && isSilent {
+		return min(max(least, margin*took), longest*least)
+	}
+
+	return least
 }
 
 // answersAgain repeats a heartbeat that timed out before a ping was answered. That sequence fits a failing etcd, but also

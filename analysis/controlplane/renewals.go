@@ -64,7 +64,8 @@ func (j judge) stoppedWithOutage(lease *collect.Lease) bool {
 
 // stoppedWithEndpoint reports whether a Lease has expired because its holder can reach no API server.
 func (j judge) stoppedWithEndpoint(lease *collect.Lease) bool {
-	isServersFault := j.Endpoint().Cause != LoginNeeded
+	cause := j.Endpoint().Cause
+	isServersFault := cause != LoginNeeded && cause != NotReady
 	return isServersFault && len(j.runningServers()) == 0 && j.stoppedWithOutage(lease)
 }
 

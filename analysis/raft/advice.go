@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"fathom/cluster"
-	"fathom/watchers/etcd"
 )
 
 // lastResort is a sentence of advice that is only given if the state allows its step.
@@ -101,8 +100,7 @@ func (j *judge) adviseOnLeader(f *Finding) {
 
 // mayBeSlow reports a first sign of a fault, which takes more samples to become a finding.
 func (j *judge) mayBeSlow(m *Member) bool {
-	late, _ := j.lateness(m)
-	answersLate := late >= etcd.SlowAnswer && late > standOut*j.usualLateness(m)
+	answersLate := slices.ContainsFunc(m.Pulses, j.isLateGreeting) && j.greetsLaterThanPeers(m)
 
 	metrics := j.metrics(m)
 	isUnmeasured := metrics == nil && m.MetricsWhy == ""

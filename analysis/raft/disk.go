@@ -65,7 +65,13 @@ func (j *judge) findSlowDisk(m *Member) {
 	f := j.add(SlowDisk, severity, m).says("slow disk: "+measured, m.GetName()+"'s disk is slow: "+measured)
 	f.shows(fmt.Sprintf("p99 over the last %s: WAL fsync %s, backend commit %s", figure.Age(metrics.Over), figure.RTT(fsync), figure.RTT(commit)))
 	f.advises("Check for other I/O on " + m.GetName() + "'s disk, and give etcd a dedicated SSD.")
-	f.isCommon = j.isFromLoad(metrics.Fsync.Mean, median(ofPeers))
+
+	// A sync waits for the CPU once, so load shows in the outliers.
+	isLikePeers := metrics.Fsync.Mean <= j.load && metrics.Fsync.Mean <= standOut*median(ofPeers)
+	f.isCommon = isLikePeers
+	if outlier := max(fsync, commit); !isAlwaysSlow {
+		f.isCommon = j.isFromLoad(outlier, outlier)
+	}
 }
 
 func (j *judge) isDefragmenting(m *Member) bool {

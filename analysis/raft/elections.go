@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"fathom/cluster"
 	"fathom/internal/figure"
 	"fathom/internal/finding"
 	"fathom/watchers/etcd"
@@ -17,14 +18,14 @@ const (
 )
 
 // findElections counts the changes of leader that fathom has seen and, for the time before, those that the members have
-// counted since they started. Transfers that fathom was asked for do not count.
+// counted since they started. Transfers that fathom was asked for do not count, and neither do restarts.
 func (j *judge) findElections() {
 	var seen []etcd.Leadership
 	moved := 0
 	for _, l := range j.Timeline {
 		switch {
 		case l.First || l.Leader == 0 || l.From == 0 || j.now.Sub(l.At) > electionSpan:
-		case l.Moved:
+		case l.Moved, j.wasRestart(l):
 			moved++
 		default:
 			seen = append(seen, l)
@@ -52,6 +53,29 @@ func (j *judge) findElections() {
 	if changes > len(seen) {
 		f.shows("counted by etcd_server_leader_changes_seen_total")
 	}
+}
+
+// wasRestart reports whether a leader has handed over because its process exited, as in a rolling upgrade.
+func (j *judge) wasRestart(l etcd.Leadership) bool {
+	const exitTime, restartTime = 5 * time.Second, 2 * time.Minute
+
+	from := j.MemberByID(l.From)
+	if from == nil {
+		return false
+	}
+
+	hasClosed := slices.ContainsFunc(from.History, func(s etcd.Sample) bool {
+		return s.Failure == etcd.NoConnection && s.At.Sub(l.At).Abs() <= exitTime && j.hasClosedPort(from)
+	})
+	hasStarted := from.Metrics != nil && slices.ContainsFunc(from.Metrics.RecentRestarts, func(at time.Time) bool {
+		return at.After(l.At) && at.Sub(l.At) <= restartTime
+	})
+
+	return hasClosed || hasStarted
+}
+
+func (j *judge) hasClosedPort(m *Member) bool {
+	return slices.ContainsFunc(m.Pulses, func(p cluster.Pulse) bool { return p.Outcome == cluster.Closed })
 }
 
 // countedElections returns the changes since the members started, if they are frequent on average. A member also counts its

@@ -7,6 +7,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"fathom/cluster"
 	"fathom/internal/finding"
 	"fathom/watchers/etcd"
 )
@@ -58,6 +59,8 @@ func (j *judge) explains(cause, effect *Finding) bool {
 		return cause.failsHandshakes && touches && effect.followsFromFailedHandshakes()
 	case cause.Cause == Elections:
 		return effect.isFailedWork()
+	case cause.Cause == SlowNetwork && effect.Cause == SlowNetwork:
+		return touches && len(cause.Members) < len(effect.Members)
 	case effect.rank() <= cause.rank():
 		return false
 	case cause.is(symptom):
@@ -66,9 +69,11 @@ func (j *judge) explains(cause, effect *Finding) bool {
 		return false
 	case effect.Cause == Elections:
 		return j.hasLostLeadership(cause)
+	case effect.Cause == NotAnswering:
+		return touches
 	case effect.is(symptom):
 		isSlowedByLeader := j.involvesLeader(cause) && !effect.is(outage)
-		return touches || isSlowedByLeader
+		return touches || isSlowedByLeader || j.slowsEveryQuorum(cause)
 	case cause.Cause == SlowDisk: // it does not delay etcd's measurement of round trips
 		return false
 	case cause.Cause == SlowNetwork && len(cause.Members) > 1, cause.Cause == CutLink:
@@ -118,6 +123,16 @@ func (f Finding) followsFromFailedHandshakes() bool {
 func (j *judge) involvesLeader(f *Finding) bool {
 	leader := j.MemberByID(j.Leader.ID)
 	return leader != nil && f.concerns(leader) && len(f.Members) != 2
+}
+
+// slowsEveryQuorum reports whether the other members that have a vote to give are too few without a slow one.
+func (j *judge) slowsEveryQuorum(f *Finding) bool {
+	isDown := func(m *Member) bool {
+		return slices.ContainsFunc(j.found, func(other *Finding) bool { return other.concerns(m) && other.is(outage) && !other.is(symptom) })
+	}
+
+	others := slices.DeleteFunc(j.voters(), func(m *Member) bool { return f.concerns(m) || isDown(m) })
+	return f.is(fluctuates) && len(f.Members) == 1 && len(others) < cluster.Majority(len(j.voters()))
 }
 
 // hasLostLeadership reports whether a finding's members account for the elections. One member that is down does not.

@@ -15,9 +15,10 @@ import (
 // judge builds one report.
 type judge struct {
 	*Report
-	now   time.Time
-	found []*Finding
-	load  time.Duration // how late all members answer, or 0; see [judge.measureLoad]
+	now      time.Time
+	found    []*Finding
+	load     time.Duration // how late all members answer, or 0; see [judge.measureLoad]
+	pastLoad time.Duration // likewise in the last two minutes, which etcd's smoothed measurements still show
 	// unmeasured are the ends of the links that may be slow, and have no round trip yet.
 	unmeasured [][2]*Member
 }
@@ -61,7 +62,7 @@ func Judge(facts Facts) *Report {
 	j.findOwnStarvation()
 	j.findLoad()
 
-	j.keepEarlier()
+	j.steady()
 	j.linkCauses()
 	j.awaitRoundTrips()
 	j.awaitLastingSlowness()

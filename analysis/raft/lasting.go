@@ -3,32 +3,68 @@ package raft
 import (
 	"slices"
 	"time"
+
+	"fathom/internal/finding"
 )
 
-// lingerTime is how long a finding outlasts its evidence, unless other evidence replaces it.
-const lingerTime = 15 * time.Second
+const (
+	// lingerTime is how long a finding outlasts its evidence, unless other evidence replaces it. A load comes in longer waves.
+	lingerTime     = 15 * time.Second
+	loadLingerTime = 40 * time.Second
+	// confirmTime is how long a member must stand out while all are unsteady.
+	confirmTime = 5 * time.Second
+)
 
-// Sighting is a finding before it is linked to others, and when its evidence was last complete.
+// Sighting is a finding before it is linked to others.
 type Sighting struct {
 	Finding
-	At time.Time
+	First, At   time.Time // when its evidence was first and last complete
+	IsConfirmed bool
 }
 
-// keepEarlier carries over the findings whose evidence is only missing, so that a verdict changes with new evidence alone.
-func (j *judge) keepEarlier() {
-	fresh := slices.Clone(j.found)
-	for _, f := range fresh {
-		if !f.isCommon {
-			j.Sightings = append(j.Sightings, Sighting{Finding: *f, At: j.now})
-		}
-	}
+// steady makes a verdict change with new evidence alone. It holds back a finding that a passing load may explain, and carries over
+// those whose evidence is only missing.
+func (j *judge) steady() {
+	mayPass := j.Earlier != nil && j.isUnsteady()
+	j.Sightings = []Sighting{}
 
+	j.found = slices.DeleteFunc(j.found, func(f *Finding) bool {
+		if f.isCommon {
+			return false
+		}
+
+		seen := Sighting{Finding: *f, First: j.now, At: j.now}
+		if i := slices.IndexFunc(j.Earlier, func(earlier Sighting) bool { return earlier.Key() == f.Key() }); i >= 0 {
+			seen.First = j.Earlier[i].First
+			seen.IsConfirmed = j.Earlier[i].IsConfirmed
+		}
+
+		needsTime := mayPass && f.is(fluctuates) && !f.isShared() && f.Severity > finding.Info
+		seen.IsConfirmed = seen.IsConfirmed || !needsTime || j.now.Sub(seen.First) >= confirmTime
+		j.Sightings = append(j.Sightings, seen)
+
+		if !seen.IsConfirmed {
+			j.await("whether the slowness lasts")
+		}
+		return !seen.IsConfirmed
+	})
+
+	fresh := slices.Clone(j.found)
 	for _, earlier := range j.Earlier {
-		if j.now.Sub(earlier.At) < lingerTime && j.stillHolds(earlier.Finding, fresh) {
+		if earlier.IsConfirmed && j.now.Sub(earlier.At) < earlier.lingersFor() && j.stillHolds(earlier.Finding, fresh) {
 			j.Sightings = append(j.Sightings, earlier)
+			j.found = slices.DeleteFunc(j.found, func(f *Finding) bool { return f.Key() == earlier.Key() })
 			j.found = append(j.found, &earlier.Finding)
 		}
 	}
+}
+
+func (f Finding) lingersFor() time.Duration {
+	if f.isShared() || f.Cause == FathomStarved {
+		return loadLingerTime
+	}
+
+	return lingerTime
 }
 
 func (j *judge) stillHolds(earlier Finding, fresh []*Finding) bool {
@@ -40,7 +76,9 @@ func (j *judge) stillHolds(earlier Finding, fresh []*Finding) bool {
 
 	isReplaced := slices.ContainsFunc(fresh, func(f *Finding) bool {
 		isOwnCause := f.is(disturbs) && !f.isShared() && !f.isCommon
-		return isOwnCause && slices.ContainsFunc(members, f.concerns)
+		isPartOfIt := len(earlier.Members) == 1 && len(f.Members) == 2 && f.Cause == SlowNetwork
+
+		return isOwnCause && !isPartOfIt && slices.ContainsFunc(members, f.concerns)
 	})
 	hasMissedPoll := func(m *Member) bool { return m.TimesOut && j.now.Sub(m.LastSeen) < lingerTime }
 

@@ -202,7 +202,7 @@ func (j *judge) measuredRoundTrip(from *Member, to uint64) (etcd.Latency, bool) 
 }
 
 // isLeftOver reports whether a high round trip may come from a probe that has waited for a member to start, resume or be
-// reconnected. That inflates etcd's smoothed value for about two minutes, in which it falls.
+// reconnected, or for the CPU. That inflates etcd's smoothed value for about two minutes, in which it falls.
 func (j *judge) isLeftOver(measured etcd.Latency, from, to *Member) bool {
 	const probers = 2 // each observes once in a round
 	isYoung := func(m *Member) bool { return m.Metrics != nil && j.now.Sub(startedAt(m.Metrics)) < 2*time.Minute }
@@ -211,11 +211,27 @@ func (j *judge) isLeftOver(measured etcd.Latency, from, to *Member) bool {
 	switch {
 	case hasReturned(from), hasReturned(to), j.wasPaused(from), j.wasPaused(to), j.outrunsLink(from), j.outrunsLink(to):
 		return true
+	case j.load == 0 && fitsLoad(measured.Latest, j.usualMeasuredRoundTrip(), j.pastLoad):
+		return true
 	case isYoung(from):
 		return !hasRisen
 	}
 
 	return isYoung(to)
+}
+
+// usualMeasuredRoundTrip returns the median of all that the members have measured last.
+func (j *judge) usualMeasuredRoundTrip() time.Duration {
+	var times []time.Duration
+	for _, from := range j.respondingPeers(nil) {
+		for _, to := range j.respondingPeers(from) {
+			if measured, ok := j.measuredRoundTrip(from, to.MemberID); ok {
+				times = append(times, measured.Latest)
+			}
+		}
+	}
+
+	return median(times)
 }
 
 // outrunsLink reports whether all of a follower's recent reads were much quicker than its round trip to the leader, although

@@ -21,52 +21,105 @@ const (
 	standOut = 3
 )
 
-// lateness returns how much longer than its quickest a quarter of a member's recent answers took. ok is false with too few.
-func (j *judge) lateness(m *Member) (late time.Duration, ok bool) {
-	const enoughAnswers = 4
+// upperQuartile returns 0 for no values.
+func upperQuartile(values []time.Duration) time.Duration {
+	if len(values) == 0 {
+		return 0
+	}
 
-	var times []time.Duration
-	for _, s := range m.Lately(func(s etcd.Sample) bool { return j.now.Sub(s.At) <= recentSpan }) {
+	return slices.Sorted(slices.Values(values))[(len(values)-1)*3/4]
+}
+
+func (j *judge) answerTimes(m *Member, span time.Duration) (times []time.Duration) {
+	for _, s := range m.Lately(func(s etcd.Sample) bool { return j.now.Sub(s.At) <= span }) {
 		if s.OK {
 			times = append(times, s.StatusRTT)
 		}
 	}
+
+	return times
+}
+
+// lateness returns how much longer than its quickest a quarter of a member's answers took. ok is false with too few.
+func (j *judge) lateness(m *Member, span time.Duration) (late time.Duration, ok bool) {
+	const enoughAnswers = 4
+
+	times := j.answerTimes(m, span)
 	if len(times) < enoughAnswers {
 		return 0, false
 	}
 
-	slices.Sort(times)
-	return times[(len(times)-1)*3/4] - times[0], true
+	return upperQuartile(times) - slices.Min(times), true
 }
 
-// usualLateness returns the median lateness of the members but one, which may be nil.
-func (j *judge) usualLateness(without *Member) time.Duration {
+// commonLateness returns the median lateness of the members with a sound network, or 0 unless all of several are late.
+func (j *judge) commonLateness(span time.Duration) time.Duration {
 	var all []time.Duration
 	for _, m := range j.Members {
-		if late, ok := j.lateness(m); ok && m != without && !j.hasBadPath(m) {
+		if late, ok := j.lateness(m, span); ok && !j.hasBadPath(m) {
 			all = append(all, late)
 		}
+	}
+
+	if len(all) < 2 || slices.Min(all) < loadedLateness {
+		return 0
+	}
+	return median(all)
+}
+
+// handshakeTimes returns how long the member's machine and its process took for each pulse that was accepted.
+func handshakeTimes(m *Member) (connects, greetings []time.Duration) {
+	for _, p := range m.Pulses {
+		if etcd.WasAccepted(p) {
+			connects = append(connects, p.Connect)
+			greetings = append(greetings, p.Greet)
+		}
+	}
+
+	return connects, greetings
+}
+
+// usualGreeting returns the median of what the slow greetings of a member's peers take. One without pulses is quick.
+func (j *judge) usualGreeting(m *Member) time.Duration {
+	var all []time.Duration
+	for _, peer := range j.membersWhere(func(peer *Member) bool { return peer != m && j.hasAnsweredLately(peer) }) {
+		_, greetings := handshakeTimes(peer)
+		all = append(all, upperQuartile(greetings))
 	}
 
 	return median(all)
 }
 
-// measureLoad finds the lateness that all members have in common, and that their network does not explain.
+func (j *judge) hasAnsweredLately(m *Member) bool {
+	return j.isOurs(m) && j.now.Sub(m.LastSeen) <= recentSpan
+}
+
+// measureLoad finds the lateness that all members have in common. A jittery network delays connections as much as greetings.
 func (j *judge) measureLoad() {
 	if j.Forwarded || j.FromPods {
 		return
 	}
 
-	var all []time.Duration
-	for _, m := range j.Members {
-		if late, ok := j.lateness(m); ok && !j.hasBadPath(m) {
-			all = append(all, late)
-		}
-	}
+	j.pastLoad = j.commonLateness(etcd.HistoryLen * time.Second)
 
-	if len(all) > 1 && slices.Min(all) >= loadedLateness {
-		j.load = median(all)
+	members := j.membersWhere(j.hasAnsweredLately)
+	waiting := slices.DeleteFunc(slices.Clone(members), func(m *Member) bool {
+		connects, greetings := handshakeTimes(m)
+		return median(greetings) < 2*loadedLateness+3*median(connects)
+	})
+	if 2*len(waiting) >= len(members) {
+		j.load = j.commonLateness(recentSpan)
 	}
+}
+
+// isUnsteady reports whether most members have just answered late, so that a new measurement may be that of a passing load.
+func (j *judge) isUnsteady() bool {
+	late := j.membersWhere(func(m *Member) bool {
+		recent := m.Lately(func(s etcd.Sample) bool { return j.now.Sub(s.At) <= leastStall })
+		return slices.ContainsFunc(recent, func(s etcd.Sample) bool { return s.Slow })
+	})
+
+	return j.load > 0 || j.isFathomStarved() || len(late) > 1 && 2*len(late) > len(j.Members)
 }
 
 func (j *judge) isFathomStarved() bool { return j.OwnDelay >= starvedDelay }
@@ -78,11 +131,17 @@ func (j *judge) stallTime() time.Duration { return leastStall + 10*(j.load+j.Own
 // readPatience is how long a member's reads may fail in an ordinary election, or for want of CPU.
 func (j *judge) readPatience() time.Duration { return electionTime + 10*(j.load+j.OwnDelay) }
 
-// isFromLoad reports whether the load accounts for a latency: it is of the size of the others' or of the common lateness.
+// isFromLoad reports whether the load accounts for a latency, which includes several waits for the CPU: it is of the size of the
+// common lateness, and does not stand out from the others'.
 func (j *judge) isFromLoad(own, ofOthers time.Duration) bool {
-	const waitsForCPU = 8 // in one sync, or in one round trip of two processes
+	return j.load > 0 && fitsLoad(own, ofOthers, max(j.load, j.pastLoad))
+}
 
-	return j.load > 0 && own <= waitsForCPU*j.load && own <= standOut*max(ofOthers, j.load)
+func fitsLoad(own, ofOthers, load time.Duration) bool {
+	const mostWaits = 12 // in one round trip of two processes
+
+	isLikeOthers := 2*own <= 5*ofOthers || ofOthers == 0 && own <= mostWaits/2*load
+	return own <= mostWaits*load && (isLikeOthers || own <= load)
 }
 
 // findOwnStarvation is no fault of etcd, but says what the measurements are worth.
@@ -100,7 +159,7 @@ const checkLoad = "Check the load of the machines that the members run on, and t
 
 // findLoad reports a load under which the members suffer by their own account, or are slow to answer even a handshake.
 func (j *judge) findLoad() {
-	members := j.membersWhere(func(m *Member) bool { return j.isOurs(m) && j.now.Sub(m.LastSeen) <= recentSpan })
+	members := j.membersWhere(j.hasAnsweredLately)
 	isFelt := slices.ContainsFunc(j.found, func(f *Finding) bool { return f.isCommon })
 	areLate := j.load >= slowGreeting+2*j.OwnDelay && all(members, j.isSlowToGreet)
 	if len(members) < 2 || !isFelt && !areLate {

@@ -44,7 +44,7 @@ func (j *judge) findMembershipFaults() {
 
 	learners := j.membersWhere(func(m *Member) bool { return m.IsLearner && !m.Stranger })
 	for _, m := range learners {
-		if !m.Dependable || j.faultOf(m) != nil {
+		if fault := j.faultOf(m); !m.Dependable || fault != nil && !fault.isShared() {
 			continue
 		}
 

@@ -142,7 +142,8 @@ func (m *Monitor) keepJudging(ctx context.Context) {
 }
 
 func (m *Monitor) judge(s *etcd.Snapshot) *Report {
-	facts := Facts{Snapshot: s, Elsewhere: m.cluster.Recognition().Elsewhere(), Earlier: m.Report().Sightings}
+	facts := Facts{Snapshot: s, Elsewhere: m.cluster.Recognition().Elsewhere()}
+	facts.Earlier = append([]Sighting{}, m.Report().Sightings...)
 	if m.checker != nil {
 		live := m.checker.Live()
 		facts.Mismatch = m.checker.Mismatch()

@@ -79,7 +79,8 @@ func (j *judge) findBlockedStatus(m *Member) {
 	}
 
 	blocked := min(j.silentFor(m), j.pulsedFor(m, cluster.Greeted, cluster.Mute))
-	greetsPromptly := meanGreeting(m) < blocked/20
+	greetsLikePeers := len(j.respondingPeers(m)) > 0 && !j.greetsLaterThanPeers(m)
+	greetsPromptly := greetsLikePeers || meanGreeting(m) < blocked/20
 	isOwnEvidence := greetsPromptly && !j.hasBadPath(m) && j.canTrustTimeouts(m)
 
 	if blocked >= j.stallTime() && isOwnEvidence {

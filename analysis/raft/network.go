@@ -28,7 +28,7 @@ func (j *judge) findNetworkFaults() {
 	between := slices.DeleteFunc(slices.Clone(j.Links), func(l Link) bool { return !takesPart(j.Member(l.A)) || !takesPart(j.Member(l.B)) })
 	worst := worstRoundTrip(between)
 	areAllSlow := len(between) > 1 && worst >= SlowRoundTrip && all(between, func(l Link) bool { return l.isComparableTo(worst) })
-	if areAllSlow && j.load == 0 {
+	if areAllSlow && !j.isFromLoad(worst, worst) && !slices.ContainsFunc(j.Members, j.standsOutOnNetwork) {
 		j.findAllLinksSlow(between)
 		return
 	}
@@ -47,6 +47,11 @@ func (j *judge) findNetworkFaults() {
 			j.findLinkFault(link, usualRoundTrip(between, link))
 		}
 	}
+}
+
+// standsOutOnNetwork reports whether fathom's own connections single out a member, whatever the links between all are.
+func (j *judge) standsOutOnNetwork(m *Member) bool {
+	return m.Reachable && (j.hasWorsePath(m) || j.isFartherThanPeers(m, worstRoundTrip(j.linksOf(m))))
 }
 
 // cutLinksOutOfReach returns the cut links of the members that fathom cannot reach, but the leader hears.
@@ -117,15 +122,18 @@ func (j *judge) findSlowMemberNetwork(m *Member, between []Link) bool {
 	links := j.linksOf(m)
 	worst := worstRoundTrip(links)
 	isSlow := func(l Link) bool { return l.isComparableTo(worst) }
-	isSlowElsewhere := func(l Link) bool { return isSlow(l) && !slices.Contains(links, l) }
+	measured := slices.DeleteFunc(slices.Clone(links), func(l Link) bool { return l.RTT == 0 })
+	usual := usualRoundTrip(between, links...)
+	standsOut := func(l Link) bool { return isSlow(l) && l.RTT >= 2*usual }
 
 	hasBadLink := slices.ContainsFunc(links, j.isSuspect)
-	sharesAll := len(links) > 1 && all(links, isSlow) && !slices.ContainsFunc(between, isSlowElsewhere)
+	isKnown := len(measured) > 1 || len(measured) == 1 && j.isFartherThanPeers(m, worst)
+	sharesAll := isKnown && all(measured, standsOut)
 	troubled := j.troubledConnections(m)
 	hasSymptom := hasBadLink || slices.ContainsFunc(links, isCut) || j.readsWaitForLeader(m) || m.Linearizable.Err != ""
 
 	byLinks := hasBadLink && sharesAll
-	byPulses := hasSymptom && j.hasBadPath(m) && j.othersAreQuick(m)
+	byPulses := hasSymptom && j.hasWorsePath(m)
 	if !byLinks && !byPulses && !j.losesPackets(m) {
 		return false
 	}
@@ -150,9 +158,27 @@ func (j *judge) findSlowMemberNetwork(m *Member, between []Link) bool {
 		f.shows(fmt.Sprintf("%d of fathom's last %d connections to it were slow or lost", troubled, len(m.Pulses)))
 	}
 
-	f.isCommon = !byPulses && !j.losesPackets(m) && j.isFromLoad(worst, usualRoundTrip(between, links...))
+	f.isCommon = !byPulses && !j.losesPackets(m) && j.isFromLoad(worst, usual) && !j.isFartherThanPeers(m, worst)
 	f.advises("Check the network interface of " + m.GetName() + "'s machine for drops and saturation.")
 	return true
+}
+
+// isFartherThanPeers reports whether even a member's quickest answer to fathom has a good part of a link's round trip, unlike
+// those of its peers.
+func (j *judge) isFartherThanPeers(m *Member, roundTrip time.Duration) bool {
+	quickest := func(m *Member) time.Duration {
+		if times := j.answerTimes(m, leastStall); len(times) > 0 {
+			return slices.Min(times)
+		}
+		return 0
+	}
+
+	var ofPeers []time.Duration
+	for _, peer := range j.respondingPeers(m) {
+		ofPeers = append(ofPeers, quickest(peer))
+	}
+
+	return quickest(m)-median(ofPeers) >= max(SlowRoundTrip, roundTrip/5)
 }
 
 func (j *judge) describeRoundTrip(l Link) string {
@@ -183,7 +209,7 @@ func (j *judge) findAllLinksSlow(links []Link) {
 	shareHost := all(responding, func(m *Member) bool { return slices.ContainsFunc(m.PeerURLs, isLoopback) })
 
 	var f *Finding
-	if shareHost || all(responding, j.isSlowToGreet) {
+	if shareHost || j.load > 0 || all(responding, j.isSlowToGreet) {
 		f = j.add(Starved, finding.Warning, responding...).says("starved of CPU", "all members are slow to answer, but not their network: they are short of CPU")
 		f.advises(checkLoad)
 	} else {

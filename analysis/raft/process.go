@@ -2,6 +2,7 @@ package raft
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -20,6 +21,8 @@ const (
 	enoughPulses = 8
 	// enoughPulseTime is longer than a burst of load.
 	enoughPulseTime = 6 * time.Second
+	// lostPacket is a little less than the time after which TCP repeats the first packet of a connection.
+	lostPacket = 900 * time.Millisecond
 )
 
 func count[T cluster.Pulse | etcd.Sample](items []T, holds func(T) bool) (n int) {
@@ -40,12 +43,40 @@ func hasEnoughPulses(m *Member) bool {
 // troubledConnections counts the pulses that a member's kernel was slower to accept than another. No process takes
 // part in that, except fathom's own.
 func (j *judge) troubledConnections(m *Member) int {
-	return count(m.Pulses, func(p cluster.Pulse) bool {
-		isQuicker := func(other cluster.Pulse) bool {
-			return other.Outcome != cluster.NoRoute && p.Connect >= other.Connect+etcd.SlowAnswer+4*j.OwnDelay
+	excess := etcd.SlowAnswer
+	if j.isFathomStarved() { // only a lost packet shows then
+		excess = lostPacket + j.OwnDelay/2
+	}
+	excess = max(excess, min(lostPacket, 2*j.usualConnectJitter(m)))
+
+	quickest := time.Duration(math.MaxInt64 - excess)
+	for _, p := range m.Pulses {
+		if p.Outcome != cluster.NoRoute {
+			quickest = min(quickest, p.Connect)
 		}
-		return p.Outcome == cluster.NoRoute || slices.ContainsFunc(m.Pulses, isQuicker)
-	})
+	}
+
+	return count(m.Pulses, func(p cluster.Pulse) bool { return p.Outcome == cluster.NoRoute || p.Connect >= quickest+excess })
+}
+
+// usualConnectJitter returns by how much the connections to a member's peers differ, as a median.
+func (j *judge) usualConnectJitter(m *Member) time.Duration {
+	var all []time.Duration
+	for _, peer := range j.respondingPeers(m) {
+		var jitter time.Duration
+		if connects, _ := handshakeTimes(peer); len(connects) > 0 {
+			jitter = slices.Max(connects) - slices.Min(connects)
+		}
+		all = append(all, jitter)
+	}
+
+	return median(all)
+}
+
+// hasWorsePath reports whether packets to a member are delayed or lost, and that is not fathom's own network.
+func (j *judge) hasWorsePath(m *Member) bool {
+	hasSoundPath := func(peer *Member) bool { return hasEnoughPulses(peer) && j.troubledConnections(peer) == 0 }
+	return j.hasBadPath(m) && (j.othersAreQuick(m) || slices.ContainsFunc(j.respondingPeers(m), hasSoundPath))
 }
 
 // hasBadPath reports whether packets between fathom and a member's machine are delayed or lost.
@@ -54,7 +85,13 @@ func (j *judge) hasBadPath(m *Member) bool {
 	isOnThisHost := isLoopback(m.Endpoint)
 	wasOff := count(m.Pulses, func(p cluster.Pulse) bool { return p.Outcome == cluster.NoRoute }) == troubled
 
-	return !isOnThisHost && !wasOff && troubled >= 2 && 8*troubled >= len(m.Pulses)
+	isFrequent := troubled >= 2 && 8*troubled >= len(m.Pulses)
+
+	// A light loss spares most first packets, but each handshake has several more.
+	wasLost := slices.ContainsFunc(m.Pulses, func(p cluster.Pulse) bool { return etcd.WasAccepted(p) && p.Connect >= lostPacket })
+	isLight := wasLost && troubled > 0 && j.OwnDelay < slowGreeting && count(m.Pulses, j.isLateGreeting) >= 4 && j.greetsLaterThanPeers(m)
+
+	return !isOnThisHost && !wasOff && (isFrequent || isLight)
 }
 
 // isLateGreeting allows for the round trips of a handshake, and for fathom's own part in it.
@@ -94,17 +131,22 @@ func (j *judge) slowShare(m *Member) float64 {
 	return float64(slow) / float64(max(1, len(recent)))
 }
 
-// othersAreQuick rules out that fathom's own machine or network is the slow part, or a load that all members have.
+// othersAreQuick rules out that fathom's own machine or network is the slow part.
 func (j *judge) othersAreQuick(m *Member) bool {
-	if j.load > 0 {
-		late, isMeasured := j.lateness(m)
-		return !isMeasured || late > standOut*j.usualLateness(m)
-	}
-
 	peers := j.respondingPeers(m)
 	isQuick := func(peer *Member) bool { return 3*j.slowShare(peer) < j.slowShare(m) || j.hasSoundPulses(peer) }
 
 	return len(peers) == 0 || slices.ContainsFunc(peers, isQuick)
+}
+
+func (j *judge) greetsLaterThanPeers(m *Member) bool {
+	_, greetings := handshakeTimes(m)
+	return upperQuartile(greetings) > standOut*j.usualGreeting(m)
+}
+
+// isSlowerProcess reports whether a member keeps greeting late, and neither fathom nor a load that all members have explains that.
+func (j *judge) isSlowerProcess(m *Member) bool {
+	return j.isSlowToGreet(m) && j.greetsLaterThanPeers(m) && (j.load > 0 || j.othersAreQuick(m))
 }
 
 func meanGreeting(m *Member) time.Duration {
@@ -121,7 +163,7 @@ func (j *judge) isStarved(m *Member) bool {
 	metrics := j.metrics(m)
 	syncsSlower := metrics != nil && metrics.Fsync.Mean > max(slowMeanFsync, meanGreeting(m))
 
-	return j.isSlowToGreet(m) && j.othersAreQuick(m) && !j.Forwarded && !syncsSlower
+	return j.isSlowerProcess(m) && !j.Forwarded && !syncsSlower
 }
 
 // isSlowest reports whether a member's polls are often slow, and clearly more often than a peer's.
@@ -141,7 +183,7 @@ func (j *judge) findStarvation(m *Member) {
 		return
 	}
 
-	if !j.isSlowToGreet(m) || !j.othersAreQuick(m) {
+	if !j.isSlowerProcess(m) {
 		isAlive := m.Reachable || lastPulseInSilence(m).Outcome == cluster.Greeted
 		if isAlive && j.isSlowest(m) && !hasEnoughPulses(m) && j.isNewlySeen(m) {
 			j.await("why " + m.GetName() + " answers slowly")

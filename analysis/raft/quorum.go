@@ -80,7 +80,9 @@ func (j *judge) judgeQuorum() {
 
 	// A majority that runs elects a leader once its election timeout has passed, whatever that is.
 	hasJustLostLeader := func(m *Member) bool {
-		return m.AnsweredFor(func(s etcd.Sample) bool { return s.Leader == 0 }) < j.readPatience()
+		hadLeader := slices.ContainsFunc(m.History, func(s etcd.Sample) bool { return s.Leader != 0 })
+		othersMayHaveOne := len(mayServe) > len(answering)
+		return (hadLeader || othersMayHaveOne) && m.AnsweredFor(func(s etcd.Sample) bool { return s.Leader == 0 }) < j.readPatience()
 	}
 	awaitsElection := func(m *Member) bool {
 		return isLeaderless(m) && hasJustLostLeader(m) && !m.FromPod || j.mayAwaitElection(m, j.readsFailFor(m))
@@ -101,7 +103,7 @@ func (j *judge) judgeQuorum() {
 	case len(j.membersWhere(j.cannotBeSeen)) >= cluster.Majority(len(j.voters())):
 		q.Why = "most members cannot be seen from this machine, and no other has served a linearizable read"
 	case hasMajority && slices.ContainsFunc(answering, awaitsElection):
-		q.Why = "the members are electing a leader"
+		q.Why = "the members may be electing a leader"
 		j.await("an election")
 	case all(answering, isLeaderless):
 		q.Lost, q.Why = true, "no reachable member has a leader"
@@ -127,7 +129,7 @@ func (j *judge) judgeQuorum() {
 // isCommitting reports whether a member has applied new entries lately. That takes a quorum, however slow its reads are.
 func (j *judge) isCommitting(m *Member) bool {
 	return slices.ContainsFunc(m.History, func(s etcd.Sample) bool {
-		return s.OK && j.now.Sub(s.At) <= electionTime && s.Applied+s.Lag < m.AppliedIndex
+		return s.OK && j.now.Sub(s.At) <= j.readPatience() && s.Applied+s.Lag < m.AppliedIndex
 	})
 }
 
@@ -263,7 +265,10 @@ func (j *judge) findNoQuorum() {
 	}
 
 	f := j.add(NoQuorum, finding.Critical, missing...).shows(evidence...)
-	f.says("no quorum", "no quorum: "+cmp.Or(strings.Join(evidence, "; "), q.Why))
+	if explains := len(missing) > 0 && q.Voters-len(missing) < cluster.Majority(q.Voters); !explains {
+		evidence = append([]string{q.Why}, evidence...)
+	}
+	f.says("no quorum", "no quorum: "+strings.Join(evidence, "; "))
 
 	if q.NoAnswer {
 		f.says("no answer", "quorum unknown: "+q.Why)

@@ -30,7 +30,7 @@ type Facts struct {
 
 	Elsewhere string // why this etcd seems to belong to another cluster than the API server
 
-	Earlier []Sighting // [Report.Sightings] of the report before
+	Earlier []Sighting // [Report.Sightings] of the report before; nil for a single judgement, which cannot wait
 }
 
 // Node is what the API server says about the Node of a member.

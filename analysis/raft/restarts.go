@@ -71,8 +71,7 @@ func (j *judge) findRestarts(m *Member) {
 }
 
 func (j *judge) isLossOfProcess(m *Member, l losses) bool {
-	wasClosed := slices.ContainsFunc(m.Pulses, func(p cluster.Pulse) bool { return p.Outcome == cluster.Closed })
-	if wasClosed && !j.Forwarded {
+	if j.hasClosedPort(m) && !j.Forwarded {
 		return true
 	}
 

@@ -62,13 +62,31 @@ func (j *judge) findSilence(m *Member) {
 		j.await("what the peers hear of " + m.GetName())
 	case isAlive && j.isReconnecting(m):
 		j.await("an answer from " + m.GetName())
-	case m.Hearsay == Connected && pulse.Outcome != cluster.Mute:
+	case j.onlyLacksClientPort(m, pulse):
 		j.addClientUnreachable(m)
 	case pulse.Outcome == cluster.Mute:
 		j.findMute(m)
 	default:
 		j.findUnreachable(m, pulse)
 	}
+}
+
+// onlyLacksClientPort reports whether a member that fathom cannot connect to still takes part in Raft, and will go on to.
+func (j *judge) onlyLacksClientPort(m *Member, pulse cluster.Pulse) bool {
+	// etcd closes its client port first, and then waits up to two election timeouts and 5 s for its streams.
+	const shutdownTime = 30 * time.Second
+
+	switch {
+	case m.Hearsay != Connected, pulse.Outcome == cluster.Mute:
+		return false
+	case pulse.Outcome == cluster.Closed:
+		return j.now.Sub(m.LastSeen) >= shutdownTime
+	case pulse.Outcome == cluster.NoRoute: // followers call a machine that is off active for a minute
+		leader := j.MemberByID(j.Quorum.Leader)
+		canVouch := leader != nil && leader != m && leader.Metrics != nil
+		return j.isHeardByLeader(m) || j.Quorum.Has && !canVouch
+	}
+	return true
 }
 
 func (j *judge) addClientUnreachable(m *Member) {
@@ -89,9 +107,8 @@ func (j *judge) hasGreetedLately(m *Member) bool {
 // losesPackets reports whether a member's network accounts for its timeouts.
 func (j *judge) losesPackets(m *Member) bool {
 	isLate := m.Reachable || mayBeErratic(m)
-	isOnlyOne := len(j.respondingPeers(m)) > 0 && j.othersAreQuick(m) // or it may be fathom's own network
 
-	return isLate && isOnlyOne && j.hasBadPath(m) && j.slowShare(m) >= oftenSlow
+	return isLate && len(j.respondingPeers(m)) > 0 && j.hasWorsePath(m) && j.slowShare(m) >= oftenSlow
 }
 
 // mayOnlyBeLate reports whether it is too early to call a member silent. It gets two pulses, unless none can be taken.

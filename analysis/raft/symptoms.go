@@ -79,6 +79,9 @@ func (j *judge) findLeaderless(m *Member) {
 		if j.Quorum.Has && leaderless < 2*peerTimeout && j.metrics(m) != nil && !j.hasCutLink(m) {
 			j.await("the links of " + name)
 		}
+	case failing >= j.readPatience() && j.load > 0 && j.isCommitting(m):
+		j.add(SlowRequests, finding.Warning, m).says("reads time out", name+" applies entries, but its linearizable reads time out").
+			advises("Check the load and the disk of " + name + "'s machine.")
 	case m.LeaderID != 0 && failing >= j.readPatience() && !j.mayAwaitElection(m, failing) && !j.losesPackets(m): // or they may only fail on their way to fathom
 		j.add(ReadsFail, finding.Warning, m).says("reads fail", name+" names a leader, but its linearizable reads are failing: "+m.Linearizable.Err).
 			advises("Check the member's log, and its connection to the leader.")
@@ -174,7 +177,7 @@ func (j *judge) recentReads(m *Member) (local, confirmed time.Duration) {
 // readsWaitForLeader leaves out the way from fathom to the member, which both reads share.
 func (j *judge) readsWaitForLeader(m *Member) bool {
 	local, confirmed := j.recentReads(m)
-	return confirmed-local >= SlowRoundTrip
+	return confirmed-local >= SlowRoundTrip+2*j.load
 }
 
 // usualReadWait returns how long the reads of a member's peers wait for the leader.
@@ -203,7 +206,7 @@ func (j *judge) findSlowReads(m *Member) {
 		f := j.add(SlowRequests, finding.Warning, m).
 			says("answers take "+figure.RTT(local), fmt.Sprintf("%s is slow: it answers every request, but takes %s", m.GetName(), figure.RTT(local))).
 			advises("Check the load of " + m.GetName() + "'s machine, and the network from this machine to it.")
-		f.isCommon = j.isFromLoad(local, 0)
+		f.isCommon = j.load > 0 && !j.greetsLaterThanPeers(m)
 		return
 	}
 

@@ -63,7 +63,10 @@ func (w *Watcher) lookAtCerts(ctx context.Context, c *conn) {
 		again := w.timing.certs
 		for _, cert := range certs {
 			if !known || cert.NotAfter.IsZero() && !cert.isPlaintext {
-				again = w.timing.certs / 10
+				again = min(again, w.timing.certs/10)
+			}
+			if !cert.NotAfter.IsZero() && cert.NotAfter.Before(began) { // so that its renewal shows soon
+				again = w.timing.certs / 40
 			}
 		}
 		if !known && c.young(w) { // the member list arrives with the first status

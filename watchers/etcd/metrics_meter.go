@@ -139,6 +139,12 @@ func (t *meter) silence() map[uint64]time.Duration {
 		silence[from] = newest.at.Sub(t.readings[first].at)
 	}
 
+	for peer := range newest.active { // there is no series until the first message
+		if _, hasSent := newest.received[peer]; !hasSent && newest.received != nil {
+			silence[peer] = newest.at.Sub(t.readings[0].at)
+		}
+	}
+
 	return silence
 }
 

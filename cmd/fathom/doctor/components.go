@@ -76,7 +76,11 @@ func (k *KubeReport) addVerdicts(r *controlplane.Report) {
 func (k *KubeReport) componentSection() section {
 	s := section{rows: [][]string{{"COMPONENT", "STATUS", "REASON"}}}
 	for _, c := range k.Components {
-		s.row(c.Name, c.Health, c.Cause)
+		if c.Cause == controlplane.StateUnread {
+			s.row(c.Name, c.Health, c.Text)
+		} else {
+			s.row(c.Name, c.Health, c.Cause)
+		}
 
 		if c.Next != "" {
 			s.note(strings.ToUpper(c.Health)+": ", c.Text)

@@ -95,7 +95,13 @@ func (a *answers) compare() error {
 		return err
 	}
 
-	return errors.Join(a.comparePrintedFindings(), a.compareMembers(members), a.compareHeader(members), a.compareDoctor(members), a.compareFaults())
+	// The commands are a load themselves, which makes members degraded that the screen has not seen to be.
+	var ofMembers error
+	if printed, _ := decode[[]testraft.Finding](a.findings); !slices.ContainsFunc(printed, testraft.Finding.IsLoad) {
+		ofMembers = a.compareMembers(members)
+	}
+
+	return errors.Join(a.comparePrintedFindings(), ofMembers, a.compareHeader(members), a.compareDoctor(members), a.compareFaults())
 }
 
 func (a *answers) compareFirst(who string, findings []testraft.Finding) error {

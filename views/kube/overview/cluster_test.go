@@ -26,8 +26,8 @@ import (
 	"fathom/views"
 	"fathom/watchers"
 	collect "fathom/watchers/controlplane"
+	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
-	"fathom/watchers/summary"
 )
 
 // world describes a cluster in memory. It needs the clock of a synctest bubble.

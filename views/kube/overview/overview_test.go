@@ -12,7 +12,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"fathom/analysis/raft"
-	"fathom/cluster"
 	"fathom/internal/config/remember"
 	"fathom/internal/safe"
 	"fathom/keymap"
@@ -29,7 +28,6 @@ import (
 	"fathom/watchers/etcd"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
-	"fathom/watchers/summary"
 )
 
 var troubled = world{nodes: 12, broken: true}

@@ -188,7 +188,8 @@ func apiLine(r *controlplane.Report, now time.Time) line {
 		l.status = "health denied"
 		return l
 	case v.Health == finding.Down && !v.Since.IsZero():
-		return l.withVerdict(withoutSubject(v), "last response "+figure.Age(now.Sub(v.Since))+" ago", r.Version)
+		v.Fact = kube.JoinDotted("last response "+figure.Age(now.Sub(v.Since))+" ago", withoutSubject(v).Fact)
+		return l.withVerdict(v, r.Version)
 	default:
 		return l.withVerdict(withoutSubject(v), r.Version)
 	}
