@@ -9,6 +9,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
+	"fathom/internal/run"
 	"fathom/test/kit/testclock"
 	"fathom/test/kit/testwatch"
 )
@@ -75,4 +76,24 @@ func TestEtcdIsOnlyBlamedIfLivezStaysLate(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestHeartbeatAllowsForASlowServer(t *testing.T) {
+	testclock.Run(t, "every answer takes 3s", func(t *testing.T) {
+		const latency = 3 * time.Second
+
+		api := testwatch.NewAPI(t)
+		for _, path := range []string{"/livez", "/livez/ping"} {
+			api.Handle(path, func(_ http.ResponseWriter, r *http.Request) { run.Sleep(r.Context(), latency, nil) })
+		}
+		hub := hubOf(api, Options{Beat: time.Second, BeatTimeout: 1500 * time.Millisecond})
+
+		time.Sleep(15 * time.Second) // on the bubble's clock
+		for range 30 {
+			time.Sleep(time.Second)
+			if health := hub.Health(); health.Down || health.RTT < latency {
+				t.Fatalf("want a slow server, got %+v", health)
+			}
+		}
+	})
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"reflect"
 	"strings"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -21,6 +22,7 @@ import (
 	"fathom/internal/diff/changes"
 	"fathom/internal/diff/edits"
 	"fathom/internal/kube/impact"
+	"fathom/internal/run"
 )
 
 // Change is what an action does that only changes fields of one object. Everything else follows from it: the question
@@ -98,6 +100,7 @@ func (a changing) preview(ctx context.Context, c *cluster.Cluster, t actions.Tar
 		if left == 1 {
 			return p, &actions.ConflictError{Reason: actions.Judge(err).Message}
 		}
+		pauseBeforeAttempt(ctx, left)
 	}
 }
 
@@ -150,6 +153,13 @@ func (a changing) tryChange(ctx context.Context, c *cluster.Cluster, t actions.T
 // attempts is how often a change is sent if something else in the object changes at the same moment.
 const attempts = 4
 
+// pauseBeforeAttempt lets a controller end its burst of status updates, which would otherwise use up all attempts.
+func pauseBeforeAttempt(ctx context.Context, left int) {
+	const firstPause = 50 * time.Millisecond
+
+	run.Sleep(ctx, firstPause<<(attempts-left), nil) // the next request reports a cancellation
+}
+
 // variantOf tells changes apart that read alike, but replace different values, such as long annotations.
 func variantOf(before, after *unstructured.Unstructured) string {
 	var replaced []string
@@ -201,6 +211,7 @@ func (a changing) change(ctx context.Context, c *cluster.Cluster, r actions.Requ
 		r.NoteEdits(all)
 		stored, err := patchObject(ctx, c, r, a.Subresource, before.GetResourceVersion(), edits.Patch(before.Object, after.Object))
 		if apierrors.IsConflict(err) && left > 1 {
+			pauseBeforeAttempt(ctx, left)
 			continue
 		}
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -87,6 +88,27 @@ func testChangeOfBusyObject(t *testing.T) {
 	if o := r.Act("workloads.image", "app=web:2", webTarget()); o.Status != actions.Done || n != 2 {
 		t.Errorf("outcome %+v after %d requests", o, n)
 	}
+}
+
+// A controller writes the status many times in a row when a rollout advances.
+func TestChangeOutlastsABurstOfStatusUpdates(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		api := testactions.NewAPI(t)
+		api.Seed()
+		r := newRig(t, testactions.Servers{API: api})
+		api.Set(webPath, web("web:1", "proxy:1", ""))
+
+		burstEnd := time.Now().Add(300 * time.Millisecond)
+		api.Mutate = func(w http.ResponseWriter, _ *http.Request, _ string) {
+			if time.Now().Before(burstEnd) {
+				testactions.Failure(w, http.StatusConflict, "Conflict", "the object has been modified", "")
+				return
+			}
+			w.Write([]byte(web("web:2", "proxy:1", "")))
+		}
+
+		testactions.WantContains(t, r.Previewed("workloads.image", "app=web:2", webTarget()), "web:1 → 2")
+	})
 }
 
 // undo takes back what an outcome has done, as :journal does.

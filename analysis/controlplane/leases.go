@@ -38,7 +38,7 @@ func (j judge) findLeaseFaults() {
 
 		renewal, age := j.Memory.Renewals[component], j.Now.Sub(lease.Renewed)
 		// A standby takes over a few seconds after the Lease has expired.
-		isAbandoned := renewal.hasExpired(lease, j.Now) && age > 2*lease.Duration
+		isAbandoned := renewal.hasExpired(lease, j.Now) && max(age, j.Now.Sub(renewal.SeenAt)) > 2*lease.Duration
 		// Until a renewal has been seen, its holder's clock may just be behind.
 		looksOld := !renewal.IsFollowed && age > lease.Duration
 

@@ -69,6 +69,8 @@ func (j *judge) explains(cause, effect *Finding) bool {
 		return false
 	case effect.Cause == Elections:
 		return j.hasLostLeadership(cause)
+	case j.Quorum.Lost && cause.is(fluctuates) && effect.is(outage) && effect.is(symptom): // no member has a leader then
+		return false
 	case effect.Cause == NotAnswering:
 		return touches
 	case effect.is(symptom):

@@ -94,6 +94,18 @@ var scenarios = []scenario{
 		c.Silence(3, cluster.Mute)
 		c.Member(3).LastSeen = now.Add(-2 * time.Second)
 	}, ""},
+	{"starting", 3, func(c *testraft.Cluster) { c.Freeze(3).Member(3).ClosedAt = now.Add(-testraft.Lasted) }, ""},
+	{"starting for too long", 3, func(c *testraft.Cluster) {
+		m := c.Freeze(3).Member(3)
+		m.ClosedAt = now.Add(-3 * time.Minute)
+		m.LastSeen = now.Add(-4 * time.Minute)
+	}, "not-answering etcd-3"},
+	{"mute, but heard by its peers", 3, func(c *testraft.Cluster) { c.Silence(3, cluster.Mute) }, "not-answering etcd-3"},
+	{"the only member is mute while fathom is starved", 1, func(c *testraft.Cluster) {
+		c.Freeze(1).Member(1).LastSeen = now.Add(-time.Minute)
+		c.OwnDelay = 300 * time.Millisecond
+	}, "no-quorum etcd-1"},
+	{"stopping", 3, func(c *testraft.Cluster) { c.Silence(3, cluster.Closed) }, "unreachable etcd-3"},
 	{"client port blocked", 3, func(c *testraft.Cluster) { c.Silence(3, cluster.NoRoute) }, "client-port-unreachable etcd-3"},
 	{"Node deleted", 3, func(c *testraft.Cluster) {
 		c.Silence(3, cluster.NoRoute).Disconnect(3)
@@ -172,6 +184,14 @@ var scenarios = []scenario{
 	}, ""},
 	{"stopped, and restarted long ago", 3, func(c *testraft.Cluster) { lostConnections(c.Stop(3), 3, day) }, "unreachable etcd-3"},
 	{"quorum lost", 3, func(c *testraft.Cluster) { c.LoseQuorum() }, "no-quorum etcd-2 etcd-3"},
+	{"quorum lost, with a slow disk on the survivor", 3, func(c *testraft.Cluster) { c.LoseQuorum().SlowDisk(1, time.Second) }, "no-quorum etcd-2 etcd-3"},
+	{"a leader without followers, before its election timeout", 3, func(c *testraft.Cluster) {
+		m := c.Stop(2).Stop(3).StandStill(1).Lately(1, func(s *etcd.Sample, _ int) { s.Lag = 0 }).Member(1)
+		m.Lag = 0
+	}, "no-quorum etcd-2 etcd-3"},
+	{"a cut-off follower, before its election timeout", 3, func(c *testraft.Cluster) {
+		c.StandStill(3).Member(3).Metrics.Silence = map[uint64]time.Duration{etcd.AnyPeer: 15 * time.Second, 1: 15 * time.Second}
+	}, "partitioned etcd-3"},
 	{"no answer", 3, func(c *testraft.Cluster) {
 		c.Silence(1, cluster.NoRoute).Silence(2, cluster.NoRoute).Silence(3, cluster.NoRoute).Leader = etcd.NamedLeader{}
 	}, "no-quorum"},
@@ -231,6 +251,9 @@ var scenarios = []scenario{
 	}, "slow-disk etcd-1"},
 	{"slow leader beside a wrong clock", 3, func(c *testraft.Cluster) {
 		c.SlowDisk(1, 300*time.Millisecond).Member(2).Metrics.Clock = &etcd.ClockOffset{AtLeast: time.Minute, AtMost: time.Minute + time.Second}
+	}, "slow-disk etcd-1"},
+	{"slow leader beside a disk that has just slowed", 3, func(c *testraft.Cluster) {
+		c.SlowDisk(1, 300*time.Millisecond).Member(2).Metrics.Fsync.Latest = 300 * time.Millisecond
 	}, "slow-disk etcd-1"},
 	{"slow follower", 3, func(c *testraft.Cluster) {
 		fallBehind(c.SlowDisk(3, 800*time.Millisecond), 3, func(nth int) uint64 { return uint64(2000 + 10*nth) })
@@ -374,6 +397,8 @@ var scenarios = []scenario{
 			m.Errors, m.DBSize, m.DBSizeInUse = []string{"memberID:2 alarm:NOSPACE"}, m.Quota, m.Quota
 		})
 	}, "alarm etcd-1 etcd-2 etcd-3"},
+	{"NOSPACE, and the space is free again", 3, func(c *testraft.Cluster) { c.Member(1).Errors = []string{"memberID:2 alarm:NOSPACE"} },
+		"alarm etcd-1 etcd-2 etcd-3"},
 	{"CORRUPT", 3, func(c *testraft.Cluster) { c.Member(1).Errors = []string{"memberID:3 alarm:CORRUPT"} }, "alarm etcd-1 etcd-2 etcd-3"},
 	{"a cluster of its own", 3, func(c *testraft.Cluster) {
 		c.OutOfReach(3).Disconnect(3)

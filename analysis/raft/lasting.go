@@ -59,12 +59,17 @@ func (j *judge) steady() {
 	}
 }
 
-func (f Finding) lingersFor() time.Duration {
-	if f.isShared() || f.Cause == FathomStarved {
-		return loadLingerTime
+// lingersFor is short for a measurement that was over its limit only briefly, as the first samples often are.
+func (s Sighting) lingersFor() time.Duration {
+	longest := lingerTime
+	if s.isShared() || s.Cause == FathomStarved {
+		longest = loadLingerTime
+	}
+	if !s.is(fluctuates) {
+		return longest
 	}
 
-	return lingerTime
+	return min(longest, confirmTime+s.At.Sub(s.First))
 }
 
 func (j *judge) stillHolds(earlier Finding, fresh []*Finding) bool {
@@ -85,6 +90,8 @@ func (j *judge) stillHolds(earlier Finding, fresh []*Finding) bool {
 	switch {
 	case earlier.isShared():
 		return true
+	case earlier.Cause == Starved && j.load > 0 && !j.greetsLaterThanPeers(members[0]): // the others have turned out as slow
+		return false
 	case earlier.is(fluctuates):
 		return !isReplaced
 	}

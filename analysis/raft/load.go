@@ -79,11 +79,14 @@ func handshakeTimes(m *Member) (connects, greetings []time.Duration) {
 	return connects, greetings
 }
 
-// usualGreeting returns the median of what the slow greetings of a member's peers take. One without pulses is quick.
+// usualGreeting returns the median of what the slow greetings of a member's peers take. For one without pulses, its answers stand.
 func (j *judge) usualGreeting(m *Member) time.Duration {
 	var all []time.Duration
 	for _, peer := range j.membersWhere(func(peer *Member) bool { return peer != m && j.hasAnsweredLately(peer) }) {
 		_, greetings := handshakeTimes(peer)
+		if len(greetings) == 0 {
+			greetings = j.answerTimes(peer, recentSpan)
+		}
 		all = append(all, upperQuartile(greetings))
 	}
 

@@ -94,8 +94,7 @@ func (j *judge) findNearQuota(members []*Member) {
 		f.advises(deleteOrGrow).Step = Step{View: "space"}
 	}
 
-	isStillGrowing := fullest.Growth.BytesPerSecond > 0 && unchangedFor(fullest) < growthPause
-	if isStillGrowing && !j.isGrowing { // otherwise the finding on growth names the writer
+	if fullest.IsGrowing() && !j.isGrowing { // otherwise the finding on growth names the writer
 		j.nameWriter(f, fullest.Growth)
 	}
 }
@@ -180,6 +179,9 @@ func (j *judge) adviseOnNoSpace(f *Finding) {
 
 // growthPause ends a growth, because a burst leaves its slope in the trend for minutes.
 const growthPause = 20 * time.Second
+
+// IsGrowing reports whether the database has grown lately, and not only in a burst that its trend still shows.
+func (m *Member) IsGrowing() bool { return m.Growth.BytesPerSecond > 0 && unchangedFor(m) < growthPause }
 
 func unchangedFor(m *Member) time.Duration {
 	return etcd.Span(m.Lately(func(s etcd.Sample) bool { return s.DBSize == m.DBSize }))

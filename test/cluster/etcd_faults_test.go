@@ -244,10 +244,10 @@ func killLeader(f *faults)   { kill(f, f.leader()) }
 func stopFollower(f *faults) { freeze(f, f.follower()) }
 func stopLeader(f *faults)   { freeze(f, f.leader()) }
 
-// blackHole accepts connections and answers none, as a process that hangs does.
+// blackHole accepts the connections of clients and answers none, while the member still takes part in Raft.
 func blackHole(f *faults) {
 	member := f.follower()
-	down(f, "blackhole", "heal", member, member+" hangs")
+	down(f, "blackhole", "heal", member, member+" is connected to its peers, but not reachable")
 }
 
 func partitionLeader(f *faults) {
@@ -385,7 +385,11 @@ func limitedUser(f *faults) {
 			return err
 		})
 	}()
-	f.see("quorum 3/3", "etcd-1", "etcd-2", "etcd-3") // every user may read the status; TestEtcdStatusDenied has a client that may not
+	written, err := root.Put(ctx, "/config/key0", "value")
+	check(err)
+
+	// Only a status that was read with authentication has this revision. TestEtcdStatusDenied has a client that may not read it.
+	f.see("quorum 3/3", fmt.Sprintf("revision %d", written.Header.Revision))
 	f.keys("auth with a limited user")
 	f.command("keys /config")
 	f.see("key19")

@@ -56,7 +56,7 @@ func write(t *testing.T, c *testcluster.Cluster) {
 // The members view on a real cluster with three members: what it says while all is well, why there was an election
 // after the leader was killed, and what to do about it.
 func TestMembers(t *testing.T) {
-	c := own(t, "--etcd-only", "--fsync", "--members", "3", "--etcd-claims", "3.7.0") // a release with an advisory
+	c := ownEtcd(t, "--fsync", "--members", "3", "--etcd-claims", "3.7.0") // a release with an advisory
 	env := testcluster.Without(c.Env(t), "KUBECONFIG=")
 	write(t, c) // without writes there is no fsync to measure
 	small, wide := testcluster.Open(t, 80, 24, env, "-c members"), testcluster.Open(t, 200, 60, env, "-c members --ascii")

@@ -28,7 +28,7 @@ type hand struct {
 
 func openMembers(t *testing.T, w, h int, args ...string) *hand {
 	t.Helper()
-	c := own(t, append([]string{"--etcd-only"}, args...)...)
+	c := ownEtcd(t, args...)
 	env := testcluster.Without(c.Env(t), "KUBECONFIG=")
 	term := testcluster.NewTerminal(t, w, h, env)
 	x := &hand{t: t, c: c, term: term, cli: c.Etcd(t), env: env}

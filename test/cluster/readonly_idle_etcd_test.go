@@ -14,7 +14,7 @@ import (
 // TestIdleEtcd looks at an etcd to which nobody writes. fathom must not move its Raft index, whether in read-only mode
 // or not.
 func TestIdleEtcd(t *testing.T) {
-	c := own(t, "--etcd-only")
+	c := ownEtcd(t)
 	cli := c.Etcd(t)
 	for _, o := range []struct{ directory, kind, name string }{
 		{"namespaces", "Namespace", "default"},

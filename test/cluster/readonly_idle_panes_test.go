@@ -7,5 +7,5 @@ import (
 )
 
 func TestReadOnlyIdlePanes(t *testing.T) {
-	scenario.IdlePanes(t, own(t, "--etcd-only"), scenario.Mash{Seed: 3, Inputs: 1200})
+	scenario.IdlePanes(t, ownEtcd(t), scenario.Mash{Seed: 3, Inputs: 1200})
 }

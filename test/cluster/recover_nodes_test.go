@@ -32,7 +32,7 @@ type etcdNodes struct {
 }
 
 func startEtcdNodes(t *testing.T, members int) *etcdNodes {
-	c := own(t, "--etcd-only", "--members", fmt.Sprint(members))
+	c := ownEtcd(t, "--members", fmt.Sprint(members))
 	n := &etcdNodes{
 		Cluster: c,
 		t:       t,

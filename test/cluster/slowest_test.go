@@ -10,6 +10,7 @@ func TestProofCanaries(t *testing.T)             { testCanaries(t) }
 func TestProofAuditReport(t *testing.T)          { testAudit(t) }
 func TestProofManifestsLikeKubectl(t *testing.T) { testManifestsLikeKubectl(t) }
 func TestProofEtcdFaults(t *testing.T)           { testEtcdFaults(t) }
+func TestProofComponentOutages(t *testing.T)     { testComponentOutages(t) }
 func TestProofTwoClusters(t *testing.T)          { testFleet(t) }
 func TestProofReadOnlyKeys(t *testing.T)         { testReadOnlyViews(t) }
 func TestProofAnsweredKeys(t *testing.T)         { testRandomKeysWithAnswers(t) }

@@ -58,6 +58,7 @@ type fakeServer struct {
 	grpc     *grpc.Server
 	done     chan struct{}
 	hung     chan struct{} // closed when it goes on; nil: it runs
+	delay    time.Duration // of every answer
 	noReads  bool          // linearizable reads fail
 	commit   uint64
 	revision int64
@@ -134,7 +135,7 @@ func (s *fakeServer) record(ctx context.Context, req any, info *grpc.UnaryServer
 	meta, _ := grpcmeta.FromIncomingContext(ctx)
 	s.cluster.mu.Lock()
 	s.calls[name]++
-	hung := s.hung
+	hung, delay := s.hung, s.delay
 	stranger := s.cluster.accounts != nil && name != "Authenticate" && !slices.Equal(meta.Get("token"), []string{"a token"})
 	s.cluster.mu.Unlock()
 	if hung != nil {
@@ -143,6 +144,9 @@ func (s *fakeServer) record(ctx context.Context, req any, info *grpc.UnaryServer
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
+	}
+	if delay > 0 && !run.Sleep(ctx, delay, nil) {
+		return nil, ctx.Err()
 	}
 	if stranger {
 		return nil, rpctypes.ErrGRPCUserEmpty

@@ -100,7 +100,7 @@ func (p *members) columns(env *views.Env) []list.Column {
 			}
 		}).WithPriority(4),
 		number("DB FULL IN", "quotaSecondsLeft", untilQuota, func(m M) (string, theme.Style) {
-			if left := m.Growth.UntilQuota; m.Growth.Known && left > 0 {
+			if left := m.Growth.UntilQuota; m.Growth.Known && left > 0 && m.IsGrowing() {
 				_, style := growthText(m)
 				return figure.Age(left), style
 			}

@@ -175,7 +175,7 @@ func growthText(m *raft.Member) (string, theme.Style) {
 	switch {
 	case !g.Known:
 		return "growth unknown", theme.Dim
-	case g.BytesPerSecond <= 0:
+	case !m.IsGrowing():
 		return "not growing", theme.Default
 	case g.UntilQuota <= 0:
 		return grows, theme.Default
