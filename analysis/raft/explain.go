@@ -71,8 +71,8 @@ func (j *judge) explains(cause, effect *Finding) bool {
 		return j.hasLostLeadership(cause)
 	case j.Quorum.Lost && cause.is(fluctuates) && effect.is(outage) && effect.is(symptom): // no member has a leader then
 		return false
-	case effect.Cause == NotAnswering:
-		return touches
+	case effect.Cause == NotAnswering, effect.Cause == Disconnects: // one link does not explain them
+		return touches && len(cause.Members) == 1
 	case effect.is(symptom):
 		isSlowedByLeader := j.involvesLeader(cause) && !effect.is(outage)
 		return touches || isSlowedByLeader || j.slowsEveryQuorum(cause)

@@ -234,17 +234,24 @@ func (j *judge) usualMeasuredRoundTrip() time.Duration {
 	return median(times)
 }
 
-// outrunsLink reports whether all of a follower's recent reads were much quicker than its round trip to the leader, although
+// outrunsLink reports whether all but one of a follower's recent reads were much quicker than its round trip to the leader, although
 // each needs one.
 func (j *judge) outrunsLink(m *Member) bool {
 	measured, _ := j.measuredRoundTrip(m, m.LeaderID)
 	rtt := measured.Latest
 
 	recent := m.Lately(func(s etcd.Sample) bool { return j.now.Sub(s.At) <= readSpan })
-	mayFit := func(s etcd.Sample) bool { return 3*s.RTT >= rtt || !s.OK }
+	fitting := map[time.Duration]bool{} // a sample repeats the last read
+	for _, s := range recent {
+		if 3*s.RTT >= rtt {
+			fitting[s.RTT] = true
+		}
+	}
+
+	hasMissedPoll := slices.ContainsFunc(recent, func(s etcd.Sample) bool { return !s.OK })
 	_, confirmed := j.recentReads(m)
 
-	return rtt >= risingRoundTrip && confirmed > 0 && !m.IsLearner && m.Linearizable.OK() && !slices.ContainsFunc(recent, mayFit)
+	return rtt >= risingRoundTrip && confirmed > 0 && !m.IsLearner && m.Linearizable.OK() && !hasMissedPoll && len(fitting) < 2
 }
 
 // wasPaused reports whether a member has missed a poll in the last two minutes, although its network seems sound.

@@ -53,10 +53,11 @@ type Collector struct {
 	mu           sync.Mutex
 	pods         []*kinds.PodRow
 	nodes        map[string]*kinds.NodeRow
+	hasAllPods   bool
 	isLoading    bool
 	following    *following                 // nil unless the pods are followed
 	probing      *probing                   // nil unless somebody asks for that
-	service      *watchers.Derived[Service] // nil until it is needed, so that tenants and managed clusters pay nothing
+	service      *watchers.Derived[Service] // nil until it is needed, so that tenants send no forbidden request
 	hasAddresses bool                       // service also watches the Service
 	version      string
 	greeter      Greeter
@@ -124,7 +125,9 @@ func (c *Collector) with(change func()) {
 	isSaved := !c.hub.Saved().IsZero() // nothing changes there, so a watch that opens later would wait for the next second
 	hasStaticPods := c.following != nil && (len(c.pods) > 0 || isSaved)
 
-	switch isNeeded := c.probing != nil || hasStaticPods; {
+	seesWholeCluster := c.following != nil && c.hasAllPods
+
+	switch isNeeded := c.probing != nil || hasStaticPods || seesWholeCluster; {
 	case isNeeded && (c.service == nil || hasStaticPods && !c.hasAddresses):
 		closed := c.service
 		c.service = watchService(c.hub, hasStaticPods)
@@ -166,10 +169,12 @@ func (c *Collector) Take(in watchers.Inputs, nodeNames []string) {
 		}
 	}
 
+	state := in.State(allPods)
 	c.with(func() {
 		c.pods = pods
 		c.nodes = nodes
-		c.isLoading = in.State(allPods).Loading()
+		c.isLoading = state.Loading()
+		c.hasAllPods = state.Phase == feed.Live && !state.Partial
 	})
 }
 

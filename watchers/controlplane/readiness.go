@@ -39,7 +39,7 @@ type probing struct {
 	readiness Readiness
 }
 
-// Probe asks for the API server's readiness and version, and watches the Leases in any cluster, until stop is called. Neither blocks.
+// Probe asks for the API server's readiness and version, and watches the Leases, until stop is called. Neither blocks.
 func (c *Collector) Probe() (stop func()) {
 	c.with(func() {
 		if c.probing == nil {
