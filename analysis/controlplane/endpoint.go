@@ -197,13 +197,16 @@ func (j judge) explainsEndpoint(f raft.Finding, cause string) bool {
 	case f.Cause == raft.NoQuorum:
 		return j.Etcd.Quorum.Lost || blamesEtcd || areAllStopped
 	}
-	return blamesEtcd && (f.IsOutage() || hindersClients(f))
+	stopsRequests := f.IsOutage() || hindersClients(f)
+	return blamesEtcd && stopsRequests
 }
 
 // firstNodeCause returns what this node shows to be wrong with a part, or with any. It is nil if there is nothing.
 func (j judge) firstNodeCause(part string) *outage.Cause {
 	for i, c := range j.Node {
-		if c.Down() && c.OnlyHere() && (part == "" && c.StopsAPIServer() || c.Part == part) {
+		stopsEndpoint := part == "" && c.StopsAPIServer()
+		isAsked := stopsEndpoint || c.Part == part
+		if c.Down() && c.OnlyHere() && isAsked {
 			return &j.Node[i]
 		}
 	}

@@ -101,7 +101,8 @@ func failsByItself(pod *kinds.PodRow, now time.Time) bool {
 
 // earlier ignores a zero time.
 func earlier(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
+	isBEarlier := !b.IsZero() && b.Before(a)
+	if a.IsZero() || isBEarlier {
 		return b
 	}
 	return a

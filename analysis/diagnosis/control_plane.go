@@ -200,6 +200,7 @@ func (c *controlPlane) awaited(r *planeRun, report *controlplane.Report, isReadi
 	etcd := c.monitor.EtcdReport()
 	isEtcdPending := etcd != nil && len(etcd.Pending) > 0 && etcd.Elsewhere == ""
 	needsEtcd := c.isWhole || report.Endpoint() != nil
+	areComponentsPending := isReading || len(report.Pending) > 0
 
 	switch {
 	case hasTime && isEtcdPending && needsEtcd:
@@ -208,7 +209,7 @@ func (c *controlPlane) awaited(r *planeRun, report *controlplane.Report, isReadi
 		return ""
 	case report.IsLoading, report.IsServiceLoading:
 		return awaitsObjects
-	case hasTime && (isReading || len(report.Pending) > 0):
+	case hasTime && areComponentsPending:
 		return awaitsComponents
 	}
 

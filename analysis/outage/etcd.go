@@ -62,7 +62,8 @@ func (r *Report) explainEtcdData(log host.Log, exit *host.Line) *Cause {
 
 	var fatal []string
 	for _, line := range log {
-		if componentlog.Parse(line.Text).Level == componentlog.Fatal || exit != nil && line == *exit {
+		isExit := exit != nil && line == *exit
+		if isExit || componentlog.Parse(line.Text).Level == componentlog.Fatal {
 			fatal = append(fatal, componentlog.ErrorText(line.Text))
 		}
 	}

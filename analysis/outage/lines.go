@@ -45,9 +45,12 @@ func exitLine(log host.Log) *host.Line {
 	final := log.Since(log[len(log)-1].At.Add(-time.Second))
 	return lastWhere(final, func(text string) bool {
 		e := componentlog.Parse(text)
-		return e.Level == componentlog.Error || e.Level == componentlog.Warning && e.Err != "" || e.Level == componentlog.Unstructured && !stackFrame.MatchString(text)
+		isPlainMessage := e.Level == componentlog.Unstructured && !stackFrame.MatchString(text)
+		return e.Level == componentlog.Error || warnsOfError(e) || isPlainMessage
 	})
 }
+
+func warnsOfError(e componentlog.Entry) bool { return e.Level == componentlog.Warning && e.Err != "" }
 
 // routine matches errors of a healthy server about its clients, and about requests that were called off.
 var routine = regexp.MustCompile(`rejected connection|TLS handshake error|context canceled|operation was canceled|` +
@@ -61,7 +64,8 @@ func repeatedError(log host.Log, now time.Time) *host.Line {
 	seen := map[string][]time.Time{}
 	for i, line := range log {
 		e := componentlog.Parse(line.Text)
-		if e.Level < componentlog.Error && (e.Level != componentlog.Warning || e.Err == "") || routine.MatchString(line.Text) {
+		isError := e.Level >= componentlog.Error || warnsOfError(e)
+		if !isError || routine.MatchString(line.Text) {
 			continue
 		}
 

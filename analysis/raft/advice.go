@@ -45,7 +45,8 @@ func (j *judge) canRemove(m *Member) bool { return j.Quorum.Has && j.SurvivesRem
 // canRestart is false for a member that may still give the quorum its vote.
 func (j *judge) canRestart(f *Finding, m *Member) bool {
 	hasNoVote := f.is(outage) && !f.is(symptom)
-	return hasNoVote || j.Quorum.Has && j.SurvivesStopOf(m)
+	isSpare := j.Quorum.Has && j.SurvivesStopOf(m)
+	return hasNoVote || isSpare
 }
 
 func (j *judge) addLastResort(f *Finding) {

@@ -119,7 +119,8 @@ func (j *judge) blocksWritesFor(m *Member) time.Duration {
 	missesHeartbeats := func(peer *Member) bool {
 		metrics := j.metrics(peer)
 		hearsNothing := metrics != nil && metrics.Silence[m.MemberID] >= silentLink
-		return j.Link(m.ID(), peer.ID()).State == LinkUp && (hearsNothing || peer.LeaderID == 0)
+		isNeglected := hearsNothing || peer.LeaderID == 0
+		return j.Link(m.ID(), peer.ID()).State == LinkUp && isNeglected
 	}
 	if len(j.voters()) > 1 && !slices.ContainsFunc(j.respondingPeers(m), missesHeartbeats) {
 		return 0

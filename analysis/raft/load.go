@@ -122,7 +122,8 @@ func (j *judge) isUnsteady() bool {
 		return slices.ContainsFunc(recent, func(s etcd.Sample) bool { return s.Slow })
 	})
 
-	return j.load > 0 || j.isFathomStarved() || len(late) > 1 && 2*len(late) > len(j.Members)
+	areMostLate := len(late) > 1 && 2*len(late) > len(j.Members)
+	return j.load > 0 || j.isFathomStarved() || areMostLate
 }
 
 func (j *judge) isFathomStarved() bool { return j.OwnDelay >= starvedDelay }
@@ -143,8 +144,9 @@ func (j *judge) isFromLoad(own, ofOthers time.Duration) bool {
 func fitsLoad(own, ofOthers, load time.Duration) bool {
 	const mostWaits = 12 // in one round trip of two processes
 
-	isLikeOthers := 2*own <= 5*ofOthers || ofOthers == 0 && own <= mostWaits/2*load
-	return own <= mostWaits*load && (isLikeOthers || own <= load)
+	isModerateAlone := ofOthers == 0 && own <= mostWaits/2*load
+	blendsIn := 2*own <= 5*ofOthers || isModerateAlone || own <= load
+	return own <= mostWaits*load && blendsIn
 }
 
 // findOwnStarvation is no fault of etcd, but says what the measurements are worth.
@@ -165,7 +167,8 @@ func (j *judge) findLoad() {
 	members := j.membersWhere(j.hasAnsweredLately)
 	isFelt := slices.ContainsFunc(j.found, func(f *Finding) bool { return f.isCommon })
 	areLate := j.load >= slowGreeting+2*j.OwnDelay && all(members, j.isSlowToGreet)
-	if len(members) < 2 || !isFelt && !areLate {
+	suffer := isFelt || areLate
+	if len(members) < 2 || !suffer {
 		return
 	}
 
@@ -178,5 +181,7 @@ func (j *judge) findLoad() {
 
 // isShared reports whether a finding is about what slows all members alike.
 func (f Finding) isShared() bool {
-	return f.Cause == Starved && len(f.Members) > 1 || f.Cause == SlowNetwork && len(f.Members) > 2
+	isLoad := f.Cause == Starved && len(f.Members) > 1
+	isWholeNetwork := f.Cause == SlowNetwork && len(f.Members) > 2
+	return isLoad || isWholeNetwork
 }

@@ -44,7 +44,9 @@ func (j *judge) findMembershipFaults() {
 
 	learners := j.membersWhere(func(m *Member) bool { return m.IsLearner && !m.Stranger })
 	for _, m := range learners {
-		if fault := j.faultOf(m); !m.Dependable || fault != nil && !fault.isShared() {
+		fault := j.faultOf(m)
+		hasOwnFault := fault != nil && !fault.isShared()
+		if !m.Dependable || hasOwnFault {
 			continue
 		}
 
@@ -162,13 +164,14 @@ func (j *judge) findWrongPeerURL(m *Member) {
 	name, address := m.GetName(), m.PeerURLs[0]
 	isClosed := func(c etcd.Certificate) bool { return c.IsClosed }
 	isSilent := func(c etcd.Certificate) bool { return c.IsUnreachable }
+	isUnreached := j.failsAtPeerURL(m, isSilent) || j.isCutOff(m)
 
 	var f *Finding
 	switch {
 	case j.failsAtPeerURL(m, isClosed):
 		f = j.add(PeerURL, finding.Warning, m).says("nothing listens at its peer URL "+address, name+" is running, but nothing listens at its peer URL "+address)
 		f.advises("Change the member's peer URL in :members to the one in its --listen-peer-urls, or correct that flag.")
-	case j.hasMoved(m) && (j.failsAtPeerURL(m, isSilent) || j.isCutOff(m)):
+	case j.hasMoved(m) && isUnreached:
 		f = j.add(PeerURL, finding.Warning, m).
 			says("peer URL "+address+" is an old address", fmt.Sprintf("%s serves clients at %s, but its peer URL %s does not answer", name, m.ClientURLs[0], address))
 		f.shows("its peer URL and its client URL have different hosts, unlike another member's")

@@ -51,7 +51,10 @@ func (j *judge) findNetworkFaults() {
 
 // standsOutOnNetwork reports whether fathom's own connections single out a member, whatever the links between all are.
 func (j *judge) standsOutOnNetwork(m *Member) bool {
-	return m.Reachable && (j.hasWorsePath(m) || j.isFartherThanPeers(m, worstRoundTrip(j.linksOf(m))))
+	if !m.Reachable {
+		return false
+	}
+	return j.hasWorsePath(m) || j.isFartherThanPeers(m, worstRoundTrip(j.linksOf(m)))
 }
 
 // cutLinksOutOfReach returns the cut links of the members that fathom cannot reach, but the leader hears.
@@ -127,7 +130,8 @@ func (j *judge) findSlowMemberNetwork(m *Member, between []Link) bool {
 	standsOut := func(l Link) bool { return isSlow(l) && l.RTT >= 2*usual }
 
 	hasBadLink := slices.ContainsFunc(links, j.isSuspect)
-	isKnown := len(measured) > 1 || len(measured) == 1 && j.isFartherThanPeers(m, worst)
+	isOneLinkConfirmed := len(measured) == 1 && j.isFartherThanPeers(m, worst)
+	isKnown := len(measured) > 1 || isOneLinkConfirmed
 	sharesAll := isKnown && all(measured, standsOut)
 	troubled := j.troubledConnections(m)
 	hasSymptom := hasBadLink || slices.ContainsFunc(links, isCut) || j.readsWaitForLeader(m) || m.Linearizable.Err != ""

@@ -76,7 +76,8 @@ func (j *judge) usualConnectJitter(m *Member) time.Duration {
 // hasWorsePath reports whether packets to a member are delayed or lost, and that is not fathom's own network.
 func (j *judge) hasWorsePath(m *Member) bool {
 	hasSoundPath := func(peer *Member) bool { return hasEnoughPulses(peer) && j.troubledConnections(peer) == 0 }
-	return j.hasBadPath(m) && (j.othersAreQuick(m) || slices.ContainsFunc(j.respondingPeers(m), hasSoundPath))
+	reachesOthersWell := j.othersAreQuick(m) || slices.ContainsFunc(j.respondingPeers(m), hasSoundPath)
+	return j.hasBadPath(m) && reachesOthersWell
 }
 
 // hasBadPath reports whether packets between fathom and a member's machine are delayed or lost.
@@ -91,7 +92,8 @@ func (j *judge) hasBadPath(m *Member) bool {
 	wasLost := slices.ContainsFunc(m.Pulses, func(p cluster.Pulse) bool { return etcd.WasAccepted(p) && p.Connect >= lostPacket })
 	isLight := wasLost && troubled > 0 && j.OwnDelay < slowGreeting && count(m.Pulses, j.isLateGreeting) >= 4 && j.greetsLaterThanPeers(m)
 
-	return !isOnThisHost && !wasOff && (isFrequent || isLight)
+	isTroubled := isFrequent || isLight
+	return !isOnThisHost && !wasOff && isTroubled
 }
 
 // isLateGreeting allows for the round trips of a handshake, and for fathom's own part in it.
@@ -146,7 +148,8 @@ func (j *judge) greetsLaterThanPeers(m *Member) bool {
 
 // isSlowerProcess reports whether a member keeps greeting late, and neither fathom nor a load that all members have explains that.
 func (j *judge) isSlowerProcess(m *Member) bool {
-	return j.isSlowToGreet(m) && j.greetsLaterThanPeers(m) && (j.load > 0 || j.othersAreQuick(m))
+	hasYardstick := j.load > 0 || j.othersAreQuick(m)
+	return j.isSlowToGreet(m) && j.greetsLaterThanPeers(m) && hasYardstick
 }
 
 func meanGreeting(m *Member) time.Duration {

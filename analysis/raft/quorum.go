@@ -73,19 +73,22 @@ func (j *judge) judgeQuorum() {
 	mayOnlyBeLate := func(m *Member) bool {
 		pulse := lastPulseInSilence(m)
 		isAlive := pulse.Outcome == cluster.Greeted && m.TimesOut && j.silentFor(m) < j.stallTime()
-		return !m.answers() && (isAlive || j.mayOnlyBeLate(m, pulse))
+		return isAlive || j.mayOnlyBeLate(m, pulse)
 	}
-	mayServe := j.membersWhere(func(m *Member) bool { return m.Votes() && (m.answers() || mayOnlyBeLate(m)) })
+	mayAnswer := func(m *Member) bool { return m.answers() || mayOnlyBeLate(m) }
+	mayServe := j.membersWhere(func(m *Member) bool { return m.Votes() && mayAnswer(m) })
 	hasMajority := len(mayServe) >= cluster.Majority(len(j.voters()))
 
 	// A majority that runs elects a leader once its election timeout has passed, whatever that is.
 	hasJustLostLeader := func(m *Member) bool {
 		hadLeader := slices.ContainsFunc(m.History, func(s etcd.Sample) bool { return s.Leader != 0 })
 		othersMayHaveOne := len(mayServe) > len(answering)
-		return (hadLeader || othersMayHaveOne) && m.AnsweredFor(func(s etcd.Sample) bool { return s.Leader == 0 }) < j.readPatience()
+		expectsLeader := hadLeader || othersMayHaveOne
+		return expectsLeader && m.AnsweredFor(func(s etcd.Sample) bool { return s.Leader == 0 }) < j.readPatience()
 	}
 	awaitsElection := func(m *Member) bool {
-		return isLeaderless(m) && hasJustLostLeader(m) && !m.FromPod || j.mayAwaitElection(m, j.readsFailFor(m))
+		isBetweenLeaders := isLeaderless(m) && hasJustLostLeader(m) && !m.FromPod
+		return isBetweenLeaders || j.mayAwaitElection(m, j.readsFailFor(m))
 	}
 
 	switch {

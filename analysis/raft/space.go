@@ -181,7 +181,9 @@ func (j *judge) adviseOnNoSpace(f *Finding) {
 const growthPause = 20 * time.Second
 
 // IsGrowing reports whether the database has grown lately, and not only in a burst that its trend still shows.
-func (m *Member) IsGrowing() bool { return m.Growth.BytesPerSecond > 0 && unchangedFor(m) < growthPause }
+func (m *Member) IsGrowing() bool {
+	return m.Growth.BytesPerSecond > 0 && unchangedFor(m) < growthPause
+}
 
 func unchangedFor(m *Member) time.Duration {
 	return etcd.Span(m.Lately(func(s etcd.Sample) bool { return s.DBSize == m.DBSize }))
