@@ -154,12 +154,37 @@ func TestLeaseOfAnotherClock(t *testing.T) {
 		{"ahead", 5 * time.Minute, 20, 51},
 		{"a little behind", -20 * time.Second, 20, 36},
 		{"renewed", -20 * time.Second, storyEnds, never},
-		{"long dead", -time.Hour, 0, 0},
+		{"long dead", 0, -3600, 0},
+		{"renewed, and far behind", -time.Hour, storyEnds, never},
+		{"dead, and far behind", -time.Hour, 0, 4},
 	} {
 		reports := story{skew: c.skew, stopsAt: map[string]int{collect.Scheduler: c.stopsAt}}.tell()
 
 		if got := slices.IndexFunc(reports, func(r *Report) bool { return r.Scheduler.Cause == LeaseExpired }); got != c.want {
 			t.Errorf("%s: expired from second %d on, want %d", c.name, got, c.want)
+		}
+	}
+}
+
+func TestLeftoverLeaseOfAComponentWithoutElection(t *testing.T) {
+	pod := &kinds.PodRow{
+		Meta:        kinds.Meta{UID: "pod", Name: "kube-scheduler-cp1"},
+		PodTemplate: &kinds.PodTemplate{Owner: kinds.ObjectName{Kind: "Node"}},
+		PodState:    &kinds.PodState{},
+		Node:        "cp1",
+	}
+	s := story{stopsAt: map[string]int{collect.Scheduler: -3600}}
+
+	for elects, isExpired := range map[string]bool{"true": true, "false": false} {
+		facts := Facts{Snapshot: collect.Snapshot{Now: start, HasAPIServer: true, HasHeartbeat: true, HasPods: true}}
+		facts.Heartbeat.LastOK, facts.LeaseState = start, feed.State{Phase: feed.Live}
+		facts.Leases = []*collect.Lease{s.leaseAt(0, collect.Scheduler, 2), s.leaseAt(0, "apiserver-cp1", 10)}
+		facts.Pods = []*kinds.PodRow{pod}
+		facts.Details = map[string]collect.Details{pod.UID: {Flags: collect.Flags{"leader-elect": elects}}}
+
+		report := Judge(facts)
+		if got := report.Scheduler.Cause; (got == LeaseExpired) != isExpired || len(report.wanted().Specs) != 1 {
+			t.Errorf("--leader-elect=%s: the cause is %q, and %d specs are read", elects, got, len(report.wanted().Specs))
 		}
 	}
 }

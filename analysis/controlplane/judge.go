@@ -114,7 +114,9 @@ func (r *Report) wanted() collect.Wanted {
 
 	for _, pod := range r.Pods {
 		hasReplicas := len(r.replicasOf(collect.ComponentOf(pod))) > 1
-		if hasReplicas || pod.ClassAt(r.Now) != kinds.PodRunning {
+		lease := r.LeaseNamed(collect.ComponentOf(pod))
+		mayNotElect := lease != nil && r.Now.Sub(lease.Renewed) > lease.Duration
+		if hasReplicas || mayNotElect || pod.ClassAt(r.Now) != kinds.PodRunning {
 			wanted.Specs = append(wanted.Specs, pod)
 		}
 	}

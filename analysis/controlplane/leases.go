@@ -32,13 +32,13 @@ type losses struct {
 func (j judge) findLeaseFaults() {
 	for _, component := range []string{collect.Scheduler, collect.ControllerManager} {
 		lease := j.LeaseNamed(component)
-		if lease == nil {
+		if lease == nil || j.runsWithoutElection(component) {
 			continue
 		}
 
 		renewal, age := j.Memory.Renewals[component], j.Now.Sub(lease.Renewed)
 		// A standby takes over a few seconds after the Lease has expired.
-		isAbandoned := renewal.hasExpired(lease, j.Now) && max(age, j.Now.Sub(renewal.SeenAt)) > 2*lease.Duration
+		isAbandoned := renewal.hasExpired(lease, j.Now) && max(age, j.Now.Sub(renewal.SeenAt)) > 2*lease.Duration && !j.mayBeOurClock(lease)
 		// Until a renewal has been seen, its holder's clock may just be behind.
 		looksOld := !renewal.IsFollowed && age > lease.Duration
 
@@ -57,6 +57,13 @@ func (j judge) findLeaseFaults() {
 		j.findRejectedCandidates(component)
 		j.linkPodsOf(component)
 	}
+}
+
+// runsWithoutElection reports whether a component's Lease is only left over from before --leader-elect=false.
+func (f Facts) runsWithoutElection(component string) bool {
+	return slices.ContainsFunc(f.replicasOf(component), func(pod *kinds.PodRow) bool {
+		return f.Details[pod.UID].Flags["leader-elect"] == "false"
+	})
 }
 
 // findAbandonedLeases is for a saved state. It compares each leader's Lease with that of the API server on the same host, because
@@ -238,7 +245,7 @@ func (j judge) expiredLeaseFinding(lease *collect.Lease) Finding {
 	}
 	switch {
 	case len(j.Pods) == 0: // they were not read, or the component runs elsewhere
-		why.Next = "Check that " + lease.Name + " is running, and its log."
+		why.Next = "Check that " + lease.Name + " is running, and its log. If it runs with --leader-elect=false, delete the Lease."
 	case len(j.replicasOf(lease.Name)) == 0:
 		why.Fact += ": no node has its static pod"
 		why.Next = "Restore " + lease.Name + ".yaml in the kubelet's staticPodPath, or look for its error in the kubelet's log."

@@ -2,6 +2,7 @@ package controlplane
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	collect "fathom/watchers/controlplane"
@@ -18,6 +19,8 @@ type Renewal struct {
 const (
 	// leaseSkew is how far the holder's clock may differ from ours before a Lease that was just read for the first time seems expired.
 	leaseSkew = 30 * time.Second
+	// renewalWait covers two renewals at the default --leader-elect-retry-period.
+	renewalWait = 4 * time.Second
 	// renewalLife bridges a change of the source.
 	renewalLife = time.Minute
 )
@@ -27,6 +30,15 @@ const (
 func (r Renewal) hasExpired(lease *collect.Lease, now time.Time) bool {
 	isOld := !r.IsFollowed && now.Sub(r.Renewed) > lease.Duration+leaseSkew
 	return isOld || now.Sub(r.SeenAt) > lease.Duration
+}
+
+// mayBeOurClock reports whether a Lease may look old only because this machine's clock is ahead. A renewal would then soon follow,
+// and the API servers' own Leases would look as old.
+func (j judge) mayBeOurClock(lease *collect.Lease) bool {
+	renewal := j.Memory.Renewals[lease.Name]
+	isMuchNewer := func(identity *collect.Lease) bool { return identity.Renewed.Sub(lease.Renewed) > lease.Duration+leaseSkew }
+
+	return !renewal.IsFollowed && j.Now.Sub(renewal.SeenAt) < renewalWait && !slices.ContainsFunc(j.identityLeases(), isMuchNewer)
 }
 
 func (j judge) noteRenewals() {

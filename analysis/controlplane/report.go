@@ -79,7 +79,7 @@ type Finding struct {
 	// Place orders those of etcd and the endpoint, on which every workload depends. The most urgent has 0.
 	Place    int
 	IsOutage bool // of etcd or one of its members, or of the endpoint
-	// IsClusterWide means that it concerns every namespace: the endpoint, a lost quorum, or an effect of these.
+	// IsClusterWide means that it concerns every namespace: the endpoint, a lost quorum, or a Lease that has expired with the endpoint.
 	IsClusterWide bool
 
 	Member   string // the row ID of the first etcd member that it is about; may be empty

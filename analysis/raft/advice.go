@@ -14,6 +14,7 @@ type lastResort struct {
 	text    string
 }
 
+// mayRestart is only for a member that is proven to give the quorum no vote.
 func (f *Finding) mayRestart(text string) *Finding {
 	f.lastResort = lastResort{text: text}
 	return f
@@ -28,6 +29,7 @@ func (f *Finding) mayRemove(text string) *Finding {
 func (j *judge) advise() {
 	for _, f := range j.found {
 		j.addLastResort(f)
+		j.checkQuorum(f)
 		j.checkDefragmentation(f)
 		j.adviseOnLeader(f)
 	}
@@ -42,30 +44,27 @@ func (j *judge) advise() {
 // canRemove is false without a quorum, because etcd then changes no membership.
 func (j *judge) canRemove(m *Member) bool { return j.Quorum.Has && j.SurvivesRemovalOf(m) }
 
-// canRestart is false for a member that may still give the quorum its vote.
-func (j *judge) canRestart(f *Finding, m *Member) bool {
-	hasNoVote := f.is(outage) && !f.is(symptom)
-	isSpare := j.Quorum.Has && j.SurvivesStopOf(m)
-	return hasNoVote || isSpare
-}
-
 func (j *judge) addLastResort(f *Finding) {
 	if f.lastResort.text == "" || len(f.Members) != 1 {
 		return
 	}
 
 	m := j.Member(f.Members[0])
-	isPossible := j.canRestart(f, m)
-	if f.lastResort.removes {
-		isPossible = j.canRemove(m)
-	}
-	if !isPossible {
+	if f.lastResort.removes && !j.canRemove(m) {
 		return
 	}
 
 	f.Next += " " + f.lastResort.text
 	if f.Cause == MachineGone || f.Cause == HashMismatch { // only these are evidence enough for a key
 		f.Step = Step{Action: Remove, Member: m.ID()}
+	}
+}
+
+// checkQuorum is for the steps that are Raft proposals, or that only help together with one.
+func (j *judge) checkQuorum(f *Finding) {
+	if j.Quorum.Lost && slices.Contains([]string{Compact, Disarm, RecoverNoSpace}, f.Step.Action) {
+		f.Next = "Restore the quorum first. " + f.Next
+		f.Step = Step{}
 	}
 }
 

@@ -164,7 +164,12 @@ func (j *judge) adviseOnNoSpace(f *Finding) {
 	members := j.respondingPeers(nil)
 	isFree := func(m *Member) bool { return leavesRoom(m, m.DBSize) }
 
+	unchecked := j.membersWhere(func(m *Member) bool { return !m.Stranger && !slices.Contains(members, m) })
+
 	switch {
+	case all(members, isFree) && len(unchecked) > 0: // a full member would raise it again
+		f.advises("Disarm the alarm: the space is free on the members that answer. Defragment " + listNames(unchecked) + " before it rejoins.")
+		f.Step = Step{Action: Disarm}
 	case all(members, isFree):
 		f.advises("Disarm the alarm: the space is already free.").Step = Step{Action: Disarm}
 	case all(members, isFreedByDefragmenting):

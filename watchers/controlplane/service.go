@@ -22,6 +22,9 @@ var Leases = kinds.Resource{GVR: coordinationv1.SchemeGroupVersion.WithResource(
 // identityLabel is on the Lease that each API server renews every ten seconds. It outlasts the server by an hour or two.
 const identityLabel = "apiserver.kubernetes.io/identity"
 
+// defaultLeaseSeconds is the default of --leader-elect-lease-duration.
+const defaultLeaseSeconds = 15
+
 // Service is what the components write about themselves while they serve.
 type Service struct {
 	Addresses []string // of the Service kubernetes
@@ -42,17 +45,25 @@ type Lease struct {
 }
 
 var leaseRows = kinds.Project(Leases, nil, func(o runtime.Object, meta kinds.Meta, _ func(string) string) feed.Row {
-	spec := o.(*coordinationv1.Lease).Spec
+	return leaseOf(meta, o.(*coordinationv1.Lease).Spec)
+})
+
+func leaseOf(meta kinds.Meta, spec coordinationv1.LeaseSpec) *Lease {
+	// A leader that stops releases its Lease with a duration of 1 s, but the next one needs as long as after a crash.
+	seconds := ptr.Deref(spec.LeaseDurationSeconds, 0)
+	if ptr.Deref(spec.HolderIdentity, "") == "" {
+		seconds = max(seconds, defaultLeaseSeconds)
+	}
 
 	return &Lease{
 		Meta:        meta,
 		Holder:      ptr.Deref(spec.HolderIdentity, ""),
 		Acquired:    ptr.Deref(spec.AcquireTime, metav1.MicroTime{}).Time,
 		Renewed:     ptr.Deref(spec.RenewTime, metav1.MicroTime{}).Time,
-		Duration:    time.Duration(ptr.Deref(spec.LeaseDurationSeconds, 0)) * time.Second,
+		Duration:    time.Duration(seconds) * time.Second,
 		Transitions: int(ptr.Deref(spec.LeaseTransitions, 0)),
 	}
-})
+}
 
 var (
 	leasesKey    = watchers.Key{GVR: Leases.GVR, Namespace: systemNamespace, As: leaseRows}

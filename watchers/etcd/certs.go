@@ -126,7 +126,8 @@ func (w *Watcher) lookAtCert(ctx context.Context, use CertUse, url string) Certi
 	case err != nil:
 		c.Why, c.IsClosed = cluster.Explain(err), errors.Is(err, syscall.ECONNREFUSED)
 		dial, isOfNetwork := errors.AsType[*net.OpError](err)
-		c.IsUnreachable = isOfNetwork && dial.Op == "dial" && !c.IsClosed
+		_, isUnresolved := errors.AsType[*net.DNSError](err) // the peers may have other resolvers
+		c.IsUnreachable = isOfNetwork && dial.Op == "dial" && !c.IsClosed && !isUnresolved
 	case leaf == nil:
 		c.Why, c.isPlaintext = "this URL does not use TLS", true
 	default:

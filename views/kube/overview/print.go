@@ -127,7 +127,7 @@ func (p *overview) answered() bool {
 		return false
 	}
 	if d.pic.State.Phase == feed.Connecting && d.health.Down {
-		return !d.health.Sick // no API server answers
+		return !d.health.Sick && d.plane.Heartbeat.Down // no API server answers
 	}
 	if len(d.plane.Pending) > 0 {
 		return false
