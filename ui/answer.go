@@ -81,12 +81,17 @@ func (m *Model) question() uint64 {
 	if d, ok := m.overlay.(*dialog); ok && !m.small() && !d.heed.shown {
 		return d.heed.question
 	}
+	if len(m.jumps) > 0 {
+		return m.jumps[len(m.jumps)-1].question
+	}
 	return 0
 }
 
 // shown handles the terminal's reply that it has displayed a question. Ticks are fast until the dialog says how to
 // answer it.
 func (m *Model) shown(msg term.ShownMsg) tea.Cmd {
+	m.forgetJumpsUpTo(msg.Question)
+
 	d, ok := m.overlay.(*dialog)
 	if !ok || d.heed.shown || msg.Question == 0 || d.heed.question != msg.Question {
 		return nil

@@ -48,6 +48,7 @@ func (m *Model) drawHints(a draw.Area, x int) {
 		hints = slices.DeleteFunc(hints, func(b keymap.Binding) bool { return slices.Contains(minorInMixedLists, b.Intent) })
 	}
 
+	hints = append(hints, m.quitHint()...)
 	hints = fitHints(hints, a.W()-x, a.W() >= wideFooter)
 	slices.SortStableFunc(hints, func(a, b keymap.Binding) int { return hintGroup(a) - hintGroup(b) })
 	if len(hints) > 0 && strings.ContainsAny(hints[0].Keys[0], ":/") { // the line would look like an open prompt
@@ -57,6 +58,22 @@ func (m *Model) drawHints(a draw.Area, x int) {
 	for _, b := range hints {
 		x = drawHint(a, x, b.Keys[0], b.Help)
 	}
+}
+
+// quitHint is for the home screen, where people begin.
+func (m *Model) quitHint() []keymap.Binding {
+	if m.currentLayout() == nil || m.terminalPane() != nil {
+		return nil
+	}
+
+	key := m.o.Keys.KeyOf(keymap.Global, quitIntent)
+	if key == "" || m.backSlot() != nil { // that key would go back
+		key = "ctrl+c"
+	}
+
+	b := keymap.Key{Keys: key, Help: "quit", Hint: true}.Bind(quitIntent)
+	b.Scope = keymap.Global
+	return []keymap.Binding{b}
 }
 
 // hintGroup puts the keys that only look before those that change something, and those of every screen last.
@@ -147,7 +164,9 @@ func (m *Model) usableHints(scopes []keymap.Scope) []keymap.Binding {
 	if slices.Contains(scopes, keymap.On("pods")) {
 		everyday = everydayPodHints
 	}
-	moveToFront(hints, slices.Concat(m.timeHints(), m.paneHints(), suggested, everyday))
+	panes := m.paneHints()
+	toNextPane := panes[:min(1, len(panes))]
+	moveToFront(hints, slices.Concat(m.timeHints(), toNextPane, suggested, everyday, panes))
 
 	return m.usableKeys(hints)
 }
@@ -204,7 +223,7 @@ func fitHints(hints []keymap.Binding, room int, wide bool) []keymap.Binding {
 
 	for i := len(hints) - 1; i >= 0 && room < 0; i-- {
 		switch intent := hints[i].Intent; {
-		case intent == paletteIntent, intent == "global.help":
+		case intent == paletteIntent, intent == "global.help", intent == quitIntent:
 		case wide && (intent == "global.command" || intent == previewIntent):
 		default:
 			room += width(hints[i])

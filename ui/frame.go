@@ -59,7 +59,7 @@ func (m *Model) drawSlot(screen draw.Area, r draw.Rect, s *slot, focused bool) {
 
 	frame := paneFrame{source: s.binding().shown, label: m.label(s.binding()), focused: focused, pinned: m.isPinned(s)}
 	if focused {
-		frame.ways = m.waysOut()
+		frame.back = m.wayBack()
 	}
 	if r.H == 1 {
 		m.drawSummary(screen.Sub(r), p, frame)
@@ -106,7 +106,7 @@ type paneFrame struct {
 	label   safe.Text
 	focused bool
 	pinned  bool // it would follow the selection
-	ways    ways
+	back    wayBack
 }
 
 // drawPane draws a pane in its frame, and returns the area inside the frame in screen coordinates.

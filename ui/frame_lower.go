@@ -34,14 +34,14 @@ func (n notices) caveatText() safe.Text {
 	return safe.Sprintf(" %s (?) ", n.caveat)
 }
 
-// drawLowerLine gives a warning the room that it needs. What a tenant sees every day must not hide the tabs, so it becomes a mark.
+// drawLowerLine gives a warning the room that it needs. What a tenant sees every day must not hide the way back, so it becomes a mark.
 func drawLowerLine(a draw.Area, frame paneFrame, n notices) {
 	const padding = 3 // around a reason
 
 	labelled := drawLabel(a, frame)
 	free := draw.Rect{X: 2 + labelled, Y: a.H() - 1, W: a.W() - 5 - labelled, H: 1}
 
-	isCrowded := n.why.Width()+padding+n.caveatText().Width()+frame.ways.width() > free.W
+	isCrowded := n.why.Width()+padding+n.caveatText().Width()+frame.back.width() > free.W
 	if n.isExpected && !n.why.IsEmpty() && isCrowded {
 		n.why, n.caveat = safe.Text{}, strings.TrimSuffix("partly forbidden, "+n.caveat, ", ")
 	}
@@ -57,7 +57,7 @@ func drawLowerLine(a draw.Area, frame paneFrame, n notices) {
 		free.X, free.W = free.X+taken, free.W-taken
 	}
 
-	frame.ways.draw(a.Sub(free))
+	frame.back.draw(a.Sub(free))
 }
 
 // drawLabel names a pane's source in the lower line of its frame, and returns how many cells that took.

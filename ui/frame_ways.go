@@ -6,7 +6,6 @@ import (
 
 	"fathom/actions"
 	"fathom/internal/safe"
-	"fathom/keymap"
 	"fathom/theme"
 	"fathom/ui/draw"
 	"fathom/ui/pane"
@@ -25,7 +24,7 @@ func crumbOf(r pane.Ref) crumb {
 	return crumb{shortView(r.View), r.Namespace}
 }
 
-// shortView leaves out the API group, and has kubectl's short name for a resource that would leave no room for the tabs.
+// shortView leaves out the API group, and has kubectl's short name for a resource that would leave no room for others.
 func shortView(name string) string {
 	view, _, _ := strings.Cut(name, ".")
 	if len(view) <= mostCrumbScope {
@@ -61,61 +60,30 @@ func nameCrumbs(crumbs []crumb, current string) (names []string) {
 	return names
 }
 
-// ways are where the focused pane leads, for the lower line of its frame.
-type ways struct {
-	crumbs []string // the nearest first
-	tabs   []string
-	tab    string
-	keys   string
+// wayBack names the views that Esc leads to, the nearest first, for the lower line of the focused pane's frame.
+type wayBack []string
+
+func (m *Model) wayBack() wayBack {
+	if _, takesKeys := m.pane().(pane.Terminal); takesKeys || m.root.focusedSlot().top() == nil {
+		return nil
+	}
+
+	title, s := m.pane().Title(), m.backSlot()
+	if s == nil || !title.Filter.IsEmpty() || title.Marks > 0 { // Esc clears those first
+		return nil
+	}
+
+	return nameCrumbs(s.crumbs[max(0, len(s.crumbs)-1-mostCrumbs):len(s.crumbs)-1], shortView(title.Name.String()))
 }
 
-func (m *Model) waysOut() (w ways) {
-	top := m.root.focusedSlot().top()
-	if _, takesKeys := m.pane().(pane.Terminal); takesKeys || top == nil {
-		return w
-	}
+// width is that of the nearest crumb.
+func (w wayBack) width() int { return draw.SpansWidth(crumbSpans(w[:min(1, len(w))])) }
 
-	title := m.pane().Title()
-	if s := m.backSlot(); s != nil && title.Filter.IsEmpty() && title.Marks == 0 { // Esc clears those first
-		w.crumbs = nameCrumbs(s.crumbs[max(0, len(s.crumbs)-1-mostCrumbs):len(s.crumbs)-1], shortView(title.Name.String()))
-	}
-
-	if m.source().Identity().WithoutKubernetes { // the tabs are views of Kubernetes
-		return w
-	}
-
-	w.tab = top.Ref().View
-	w.tabs = tabsOf(w.tab)
-	w.keys = m.o.Keys.KeyOf(keymap.Global, nextViewIntent)
-
-	return w
-}
-
-// width is that of the nearest crumb and all tabs.
-func (w ways) width() int {
-	return draw.SpansWidth(crumbSpans(w.crumbs[:min(1, len(w.crumbs))])) + 1 + draw.SpansWidth(w.tabSpans(w.tabs))
-}
-
-// draw gives up the farther crumbs first, then the other tabs, then the next one.
-func (w ways) draw(a draw.Area) {
-	type form struct{ crumbs, tabs []draw.Span }
-
-	var forms []form
-	for n := len(w.crumbs); n >= min(1, len(w.crumbs)); n-- {
-		forms = append(forms, form{crumbSpans(w.crumbs[:n]), w.tabSpans(w.tabs)})
-	}
-
-	nearest := forms[len(forms)-1].crumbs
-	if i := slices.Index(w.tabs, w.tab); i >= 0 {
-		next := w.tabs[(i+1)%len(w.tabs)]
-		forms = append(forms, form{nearest, w.tabSpans([]string{w.tab, next})}, form{nearest, w.tabSpans([]string{next})})
-	}
-
-	for _, f := range append(forms, form{crumbs: nearest}) {
-		x := draw.SpansWidth(f.crumbs) + min(1, len(f.crumbs))
-		if x+draw.SpansWidth(f.tabs) <= a.W() {
-			a.Spans(0, 0, a.W(), f.crumbs)
-			a.Spans(x, 0, a.W()-x, f.tabs)
+// draw gives up the farther crumbs first.
+func (w wayBack) draw(a draw.Area) {
+	for n := len(w); n > 0; n-- {
+		if spans := crumbSpans(w[:n]); draw.SpansWidth(spans) <= a.W() {
+			a.Spans(0, 0, a.W(), spans)
 			return
 		}
 	}
@@ -127,20 +95,4 @@ func crumbSpans(crumbs []string) []draw.Span {
 	}
 
 	return []draw.Span{{Text: safe.Lit(" esc"), Style: theme.Key}, {Text: safe.String(" " + strings.Join(crumbs, " < ") + " "), Style: theme.Dim}}
-}
-
-func (w ways) tabSpans(views []string) (spans []draw.Span) {
-	if len(views) == 0 {
-		return nil
-	}
-
-	for _, view := range views {
-		span := draw.Span{Text: safe.String(" " + view), Style: theme.Dim}
-		if view == w.tab { // also without colours
-			span = draw.Span{Text: safe.String(" [" + view + "]"), Style: theme.Title}
-		}
-		spans = append(spans, span)
-	}
-
-	return append(spans, draw.Span{Text: safe.String(" " + w.keys + " "), Style: theme.Key})
 }

@@ -24,6 +24,7 @@ type globalKey struct {
 const (
 	commandIntent   keymap.Intent = "global.command"
 	helpIntent      keymap.Intent = "global.help"
+	quitIntent      keymap.Intent = "global.quit"
 	pluginsIntent   keymap.Intent = "global.plugins"
 	focusBackIntent keymap.Intent = "global.focus-prev"
 )
@@ -47,7 +48,7 @@ func globalKeys() []globalKey {
 		{helpIntent, "?", "help", (*Model).help},
 		{previewIntent, "P", "preview", only((*Model).turnPreview)},
 		{"global.back", "esc", "clear the filter or marks, or go back", (*Model).escape},
-		{"global.quit", "q ctrl+c", "go back, or quit; ctrl+c always quits", (*Model).leave},
+		{quitIntent, "q ctrl+c", "go back, or quit; ctrl+c always quits", (*Model).leave},
 		{"global.history-back", "[", "back in view history", func(m *Model) tea.Cmd { return m.replay(-1) }},
 		{"global.history-forward", "]", "forward in view history", func(m *Model) tea.Cmd { return m.replay(+1) }},
 		{"global.last-view", "-", "switch to the last view", (*Model).lastView},

@@ -68,6 +68,9 @@ func (m *Model) dispatchKey(k tea.KeyPressMsg) tea.Cmd {
 	}
 	if e, ok := m.extra(name); ok {
 		m.toast = toastState{}
+		if !m.returnToSeenRow() {
+			return nil
+		}
 		return m.expect(e.Do())
 	}
 	m.asker = nil
@@ -137,6 +140,9 @@ func (m *Model) scopes() []keymap.Scope {
 
 func (m *Model) do(b keymap.Binding) tea.Cmd {
 	if b.Scope != keymap.Global {
+		if !m.returnToSeenRow() {
+			return nil
+		}
 		m.takeLead()
 		return m.expect(m.focused().shown.Do(m.pane(), b.Intent))
 	}

@@ -79,7 +79,8 @@ type Model struct {
 	idle    idleReport
 	asker   pane.Pane     // the pane whose key asks for a change; nil if the last key did not
 	waiting *pane.WaitMsg // what the user is waiting for after a key; nil if nothing
-	asked   uint64        // counter for the questions of dialogs
+	asked   uint64        // counter for the questions of dialogs, and for jumps
+	jumps   []jump        // the oldest first
 
 	loggingIn bool // a credential plugin has the terminal, or is about to
 
@@ -398,7 +399,7 @@ func (m *Model) pull() (news bool) {
 		m.second, m.dirty = now.Unix(), true
 	}
 	for p := range m.visible {
-		if p.Sync() {
+		if m.syncPane(p) {
 			news = true
 		}
 	}

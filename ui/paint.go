@@ -17,6 +17,7 @@ func (m *Model) View() (v tea.View) {
 	}()
 	m.redraw()
 	m.partly = false
+	m.jumps = nil // no terminal will report on them
 	v = tea.NewView(m.canvas.Render(m.o.Theme))
 	v.AltScreen = true
 	v.Cursor = m.cursor()
@@ -57,8 +58,9 @@ func (m *Model) redraw() {
 	m.frames++
 }
 
-// Frame returns the current frame without styles, for golden tests.
+// Frame returns the current frame without styles, for golden tests. Its cursor counts as seen.
 func (m *Model) Frame() string {
+	m.jumps = nil
 	m.drawFrame()
 	return m.canvas.Plain()
 }

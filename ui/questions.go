@@ -11,7 +11,7 @@ import (
 	"fathom/ui/pane"
 )
 
-// question is something that people come with, and the views that answer it. Several are tabs of each other.
+// question is something that people come with, and the views that answer it.
 type question struct {
 	text  string
 	views []string // the best answer first

@@ -45,7 +45,7 @@ type Process struct {
 	Thrift  thrift.Keeper    // tunes the garbage collector for all hubs
 	// Clipboard is how text is copied. The zero value asks the terminal.
 	Clipboard Clipboard
-	// Notify says how the terminal announces the end of a rollout: one of [NotifyModes].
+	// Notify says how the terminal announces a new incident, or the end of a rollout: one of [NotifyModes].
 	Notify string
 	// Printing means that there is no screen, and so no key to press.
 	Printing bool

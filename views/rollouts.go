@@ -218,7 +218,7 @@ func (r *Rollout) announce(ctx context.Context, step rollout.Step) tea.Cmd {
 		return tea.Batch(toast, r.awaitNews(ctx))
 	}
 
-	return tea.Batch(toast, r.env.notify(subject+": "+step.Ending()))
+	return tea.Batch(toast, r.env.Announce(subject+": "+step.Ending()))
 }
 
 // toastOfStep is bad only for a rollout that has failed, or has broken something.
@@ -238,8 +238,8 @@ func toastOfStep(subject string, step rollout.Step) pane.ToastMsg {
 	return pane.ToastMsg{Text: safe.String(subject + " " + step.Text()), Style: theme.Good, Warning: safe.String(warning)}
 }
 
-// notify rings with a notification too, since tmux and many terminals drop that.
-func (p *Process) notify(text string) tea.Cmd {
+// Announce does what --notify asks for. It rings with a notification too, since tmux and many terminals drop that.
+func (p *Process) Announce(text string) tea.Cmd {
 	const bell = "\a"
 
 	switch p.Notify {

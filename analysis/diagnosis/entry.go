@@ -51,7 +51,7 @@ type Diagnosis struct {
 	Affected int // workloads, with those of its victims
 	// Worst is the highest severity among it and its victims.
 	Worst finding.Severity
-	// Order puts the worst incident first, and each victim after its cause. It holds across clusters.
+	// Order puts the control plane first, then the worst and newest incident, and each victim after its cause. It holds across clusters.
 	Order feed.SortKey
 
 	maskedWhy string // replaces the fault's Why; empty until it is described

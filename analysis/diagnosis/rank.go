@@ -4,63 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
-	"fathom/analysis/network"
 	"fathom/internal/finding"
 	"fathom/watchers/controlplane"
 	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
-
-// urgency orders incidents, the most urgent first.
-type urgency int64
-
-const (
-	trafficLost urgency = iota // it has served requests, and has stopped
-	down
-	runFailed // a Job, a single pod, or a rollout whose old pods still serve
-	degraded
-	minor
-)
-
-func urgencyOf(f *Fault) urgency {
-	// What fails this soon after its creation has never worked.
-	const settling = 2 * time.Minute
-
-	isService := func(name kinds.ObjectName) bool { return name.Kind == "Service" }
-	isRoute := network.HasRoutes(f.Of)
-	serves := isRoute || isService(f.ObjectName()) || slices.ContainsFunc(f.StandsFor, isService)
-	wasNeverServed := isRoute && (f.Cause == "not served" || f.Cause == "not accepted")
-	hasWorked := !wasNeverServed && (f.Since.IsZero() || f.Since.Sub(f.Created) > settling)
-
-	// One dead path of several only degrades its route, but all of that path's requests fail.
-	hasDeadPath := isRoute && slices.Contains([]string{"no service", "no backend", "wrong port", network.NoEndpoint}, f.Cause)
-	isDown := f.Severity == finding.Critical || hasDeadPath
-
-	switch {
-	case f.Plane.IsOutage, f.Of == APIServer, f.Of == Etcd && isDown:
-		return trafficLost
-	case isDown && (serves && hasWorked || f.Of.GVR == kinds.Nodes()):
-		return trafficLost
-	case isDown && slices.Contains([]string{"Pod", "Job", "CronJob"}, f.Of.Kind):
-		return runFailed
-	case isDown:
-		return down
-	case f.Severity == finding.Warning && isRollingOut(f):
-		return runFailed
-	case f.Severity == finding.Warning:
-		return degraded
-	default:
-		return minor
-	}
-}
-
-// isRollingOut includes a rollout that has stopped making progress.
-func isRollingOut(f *Fault) bool {
-	workload, ok := f.Row.(*kinds.WorkloadRow)
-	return ok && (workload.Updating || workload.Old > 0)
-}
 
 // walk visits a member, and then those beneath it.
 func (m *member) walk(visit func(*member)) {
@@ -72,27 +21,8 @@ func (m *member) walk(visit func(*member)) {
 
 // arrangeIncident completes the entries of the incident that a member stands for.
 func (m *member) arrangeIncident() {
-	worst := minor
-	m.walk(func(part *member) {
-		worst = min(worst, urgencyOf(part.Fault))
-		part.countAffected()
-	})
-
-	// A sort key has one number, so these are its digits: the severity, the urgency, 16 bits of reach, and 34 of the start in seconds.
-	const mostReach, lastSecond = 1<<16 - 1, 1<<34 - 1
-
-	reach := int64(min(max(m.Affected, 1), mostReach))
-	if m.Of == Etcd || m.Plane.IsOfEndpoint { // every workload depends on it, and its judge has ordered the findings
-		reach = mostReach - int64(m.Plane.Place)
-	}
-
-	severity := m.Worst
-	if m.isRecoveringComponent() {
-		severity, worst = min(severity, finding.Warning), minor
-	}
-
-	rank := int64(finding.Critical-severity)<<3 | int64(worst)
-	order := feed.SortKey{Number: rank<<50 | (mostReach-reach)<<34 | (lastSecond - min(max(m.Since.Unix(), 0), lastSecond))}
+	m.walk((*member).countAffected)
+	order := m.order()
 
 	name := m.Namespace + " " + m.Name + " " + m.Of.Kind
 	m.incident = &identity{fault: faultKey{m.ObjectName(), m.Culprit, m.Symptom()}}
@@ -112,6 +42,42 @@ func (m *member) arrangeIncident() {
 			part.nameCause()
 		}
 	})
+}
+
+// order puts the control plane first, then the worst severity, and then the newest. An unknown start counts as the oldest.
+func (m *member) order() feed.SortKey {
+	const lastPlace, lastSecond = 1<<16 - 1, 1<<34 - 1
+
+	var isOfPlane, isOutage bool
+	m.walk(func(part *member) {
+		isOfPlane = isOfPlane || part.harmsControlPlane()
+		isOutage = isOutage || part.Plane.IsOutage || part.Of == APIServer
+	})
+
+	group, severity, place := int64(1), m.Worst, int64(lastPlace)
+	switch {
+	case m.isRecoveringComponent():
+		severity = min(severity, finding.Warning)
+	case !isOfPlane:
+	case m.Of == Etcd || m.Plane.IsOfEndpoint: // every workload depends on it, and its judge has ordered the findings
+		group, place = 0, int64(m.Plane.Place)
+	case isOutage:
+		group, place = 0, lastPlace-1
+	default:
+		group = 0
+	}
+
+	// A sort key has one number, so these are its digits.
+	age := lastSecond - min(max(m.Since.Unix(), 0), lastSecond)
+	return feed.SortKey{Number: group<<54 | int64(finding.Critical-severity)<<50 | place<<34 | age}
+}
+
+func (m *member) harmsControlPlane() bool {
+	pod, isPod := m.Row.(*kinds.PodRow)
+	isComponent := isPod && controlplane.IsComponent(pod)
+	isPart := isComponent || isOfControlPlane(m.Fault)
+
+	return isPart && m.Severity >= finding.Warning
 }
 
 // isRecoveringComponent reports whether a control-plane pod is ready again. Its crashes count for a while, but must not

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -9,11 +10,16 @@ import (
 	"time"
 
 	tea "charm.land/bubbletea/v2"
+	uv "github.com/charmbracelet/ultraviolet"
 	"github.com/charmbracelet/x/ansi"
 
+	"fathom/analysis/diagnosis"
 	"fathom/test/kit/testorigin"
 	"fathom/test/kit/testviews"
 	"fathom/ui/pane"
+	"fathom/ui/term"
+	"fathom/views/kube"
+	"fathom/watchers/feed"
 	"fathom/watchers/kinds"
 )
 
@@ -86,7 +92,7 @@ func TestHomeOfAHealthyClusterHasUsageAndWorkloads(t *testing.T) {
 	restoreProcs(t)
 	synctest.Test(t, func(t *testing.T) {
 		d := startDashboard(t, "")
-		testviews.MustSay(t, d.model.Frame(), "[dashboard]")
+		testviews.MustSay(t, d.model.Frame(), "placement", "? help", "q quit")
 
 		origin := testorigin.New().PutYAML(t, healthyNode, healthyWorkload, healthyPod)
 		d.first.present.env.Hub.Use(origin)
@@ -101,9 +107,91 @@ func TestHomeOfAHealthyClusterHasUsageAndWorkloads(t *testing.T) {
 
 		frame = ansi.Strip(d.model.Frame())
 		testviews.MustSay(t, frame, "faults all namespaces 1", "Pod shop/export")
-		testviews.MustSay(t, selectedFault(frame), "Deploy shop/web")
+		testviews.MustSay(t, selectedFault(frame), "Pod shop/export")
 		if strings.Contains(frame, "No faults") {
 			t.Error(frame)
+		}
+	})
+}
+
+// startHealthyHome returns the home screen with its cursor on the only workload.
+func startHealthyHome(t *testing.T) (*testDashboard, *testorigin.Origin) {
+	d, origin := startDashboard(t, ""), testorigin.New().PutYAML(t, healthyNode, healthyWorkload, healthyPod)
+	d.first.present.env.Hub.Use(origin)
+	d.runFor(20 * time.Second)
+	testviews.MustSay(t, selectedFault(d.frameAfter(tea.WindowSizeMsg{Width: 120, Height: 40})), "Deploy shop/web")
+
+	return d, origin
+}
+
+func TestMovedCursorOfHomeStaysOnItsObject(t *testing.T) {
+	restoreProcs(t)
+	synctest.Test(t, func(t *testing.T) {
+		d, origin := startHealthyHome(t)
+		d.do(tea.KeyPressMsg{Code: 'j', Text: "j"})
+
+		origin.PutYAML(t, failedPod)
+		d.runFor(20 * time.Second)
+
+		frame := ansi.Strip(d.model.Frame())
+		testviews.MustSay(t, frame, "Pod shop/export")
+		testviews.MustSay(t, selectedFault(frame), "Deploy shop/web")
+	})
+}
+
+func TestKeyActsOnTheRowThatTheTerminalShowed(t *testing.T) {
+	for isShown, want := range map[bool]string{false: "kind: Deployment", true: "kind: Pod"} {
+		restoreProcs(t)
+		synctest.Test(t, func(t *testing.T) {
+			d, origin := startHealthyHome(t)
+
+			origin.PutYAML(t, failedPod)
+			for range 20 {
+				<-time.After(time.Second)
+				d.model.Update(pane.PullMsg{})
+			}
+
+			painted, _ := d.model.Paint(uv.NewRenderBuffer(120, 40), 1<<20)
+			if isShown {
+				d.model.Update(term.ShownMsg{Question: painted.Question})
+			}
+
+			d.do(tea.KeyPressMsg{Code: 'y', Text: "y"})
+			d.runFor(time.Second)
+			testviews.MustSay(t, d.model.Frame(), want)
+		})
+	}
+}
+
+func TestHomeHasAgeStatusAndObjectOfEachFault(t *testing.T) {
+	const longestWhole = 30
+	row := regexp.MustCompile(`^ *[✗!◌] +(\* )?(\d+[smhdy]\w*|-) +\S.* [A-Za-z]+ [a-z0-9]`)
+
+	onDump(t, demoSample, func(t *testing.T, d *testDashboard) {
+		for _, size := range [][2]int{{80, 24}, {120, 40}, {200, 60}} {
+			d.do(tea.WindowSizeMsg{Width: size[0], Height: size[1]})
+			d.frameOf("dashboard -A")
+
+			checked := 0
+			for ; ; checked++ {
+				d.runFor(200 * time.Millisecond)
+				focused, _ := d.model.FocusedPane()
+				e := focused.(interface{ Row() feed.Row }).Row().(*diagnosis.Entry)
+				if !e.IsOpen() {
+					break
+				}
+
+				line, want := selectedFault(ansi.Strip(d.model.Frame())), kube.FaultRowOf(e, "")
+				isCut := len(want.Name) <= longestWhole && !strings.Contains(line, want.Name)
+				if !row.MatchString(line) || !strings.Contains(line, want.Cause) || isCut {
+					t.Errorf("%v: %s of %s is drawn as %q", size, want.Cause, want.Name, line)
+				}
+				d.do(tea.KeyPressMsg{Code: 'j', Text: "j"})
+			}
+
+			if checked < 20 {
+				t.Errorf("%v: only %d faults", size, checked)
+			}
 		}
 	})
 }

@@ -170,7 +170,7 @@ namespace, sort order, columns and command history are saved per context.`,
 	fl.BoolVar(&f.ascii, "ascii", false, "use ASCII characters only")
 	fl.BoolVar(&f.noColor, "no-color", false, "disable colour (also NO_COLOR)")
 	fl.BoolVar(&f.mouse, "mouse", false, "enable mouse support (hold Shift to select text)")
-	fl.Var(oneOf{&f.notify, views.NotifyModes}, "notify", "announce the end of a rollout: off, bell, or desktop for a notification too")
+	fl.Var(oneOf{&f.notify, views.NotifyModes}, "notify", "announce new critical faults and ended rollouts: off, bell or desktop")
 	fl.BoolVar(&f.noSync, "no-sync-output", false, "disable synchronized output if your terminal renders it incorrectly (also FATHOM_NO_SYNC_OUTPUT=1)")
 	fl.StringVar(&f.workDir, "work-dir", "", "scratch directory for restore drills and decompressing snapshots (default: $TMPDIR or /tmp)")
 	fl.StringVar(&f.pprof, "pprof", "", "serve fathom's pprof profiles on a loopback address, 127.0.0.1:PORT (allowed with --read-only)")

@@ -26,6 +26,7 @@ import (
 	"fathom/ui/pane"
 	"fathom/ui/term"
 	"fathom/views"
+	"fathom/views/kube/diagnose"
 	"fathom/views/kube/states"
 	"fathom/watchers/stored"
 )
@@ -326,7 +327,7 @@ func (s *source) Start() tea.Cmd {
 
 	cmds := []tea.Cmd{s.onceWatching(config.checkRules(s.env))}
 	if s.startWatchers == nil { // a file may have namespaces that the cluster has lost
-		cmds = append(cmds, s.ForgetNamespaces(), s.OfferReadable(), s.all.flags.startRecording(s.env))
+		cmds = append(cmds, s.ForgetNamespaces(), s.OfferReadable(), s.all.flags.startRecording(s.env), diagnose.AnnounceIncidents(s.env, s.shown.Namespace))
 	}
 	if len(s.typed) > 0 {
 		cmds = append(cmds, views.Toast("draft for "+strings.Join(s.typed, ", ")+" saved: press e on the object to resume", false))

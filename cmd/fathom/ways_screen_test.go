@@ -30,16 +30,16 @@ func TestTabsKeepTheSelectionAndTheWayBack(t *testing.T) {
 	onDump(t, incidentDump, func(t *testing.T, d *testDashboard) {
 		d.do(tea.WindowSizeMsg{Width: 300, Height: 40}) // what the dump lacks comes first in the frame
 		d.frameOf("nodes")
-		testviews.MustSay(t, d.frameOf("faults -A"), "esc nodes", "[faults] apps overview dashboard ctrl+right")
+		testviews.MustSay(t, d.frameOf("faults -A"), "esc nodes", "─ faults")
 		testviews.MustSay(t, selectedLine(d.frameAfter(tea.KeyPressMsg{Code: tea.KeyEnd})), "shop/stock")
 
 		apps := d.frameAfter(nextView)
-		testviews.MustSay(t, apps, "apps all namespaces", "esc nodes", "faults [apps] overview")
+		testviews.MustSay(t, apps, "apps all namespaces", "esc nodes")
 		testviews.MustSay(t, selectedLine(apps), "stock")
 
 		testviews.MustSay(t, selectedLine(d.frameAfter(previousView)), "shop/stock")
-		testviews.MustSay(t, d.frameAfter(previousView), "esc nodes", "[dashboard]")
-		testviews.MustSay(t, d.frameAfter(nextView), "esc nodes", "[faults]")
+		testviews.MustSay(t, d.frameAfter(previousView), "esc nodes", "─ placement")
+		testviews.MustSay(t, d.frameAfter(nextView), "esc nodes", "─ faults", "P preview")
 		testviews.MustSay(t, d.frameAfter(tea.KeyPressMsg{Code: tea.KeyEscape}), "─ nodes")
 
 		d.do(nextView)

@@ -37,7 +37,7 @@ func testComponentOutages(t *testing.T) {
 			if o.process == "apiserver" {
 				t.Log(awaitFirstFault(inNamespace, o.row))
 				home.WaitFor("API down")
-				faults.WaitUntil("the Leases as effects", regexp.MustCompile(`apiserver endpoint .*\(\d+ victims\)`).MatchString)
+				faults.WaitUntil("the Leases as effects", regexp.MustCompile(`apiserver endpoint .*\(\d+ affected\)`).MatchString)
 			}
 			checkDoctorNames(t, c, o)
 

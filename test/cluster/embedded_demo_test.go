@@ -111,7 +111,7 @@ func TestEmbeddedDemoTour(t *testing.T) {
 	limit(t, "the dashboard of --demo", shown.Sub(u.term.Started), 5*time.Second)
 
 	u.must(u.term.Resize(120, 40))
-	faults := u.press(":faults\r", `(?s)OBJECT +REASON.*node lost[^\n]*\(5 victims\).*exit 1: panic.*no ConfigMap feature-flags[^\n]*\(1 victim\).*PDB never allows[^\n]*`)[0]
+	faults := u.press(":faults\r", `(?s)OBJECT +REASON.*node lost[^\n]*\(5 affected\).*exit 1: panic.*no ConfigMap feature-flags[^\n]*\(1 affected\).*PDB never allows[^\n]*`)[0]
 	// The cause, and the first 40 cells of the problem, which follows the object.
 	if cut := regexp.MustCompile(`(?m)^│(.{0,22}|.{54,93})…`).FindString(faults); cut != "" {
 		t.Errorf("a cause is truncated: %s", cut)

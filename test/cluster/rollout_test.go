@@ -100,7 +100,7 @@ func TestIncidentToItsEnd(t *testing.T) {
 	text, err := os.ReadFile(page)
 	testactions.Must(t, err)
 
-	for _, want := range []string{"State: resolved", "image web:2", "Suspect: ", "rolled back to revision 1"} {
+	for _, want := range []string{"State: resolved", "image web:2", "Last change: ", "rolled back to revision 1"} {
 		if !strings.Contains(string(text), want) {
 			t.Errorf("no %q in\n%s", want, text)
 		}

@@ -10,16 +10,16 @@ import (
 // Count says how many things a row stands for besides its own.
 type Count struct {
 	N    int
-	Noun string
+	Word string // the same for any number
 }
 
-// Suffix returns " (5 victims)", or "" for none.
+// Suffix returns " (5 affected)", or "" for none.
 func (c Count) Suffix() string {
 	if c.N == 0 {
 		return ""
 	}
 
-	return " (" + figure.Plural(c.N, c.Noun) + ")"
+	return " (" + figure.Count(c.N) + " " + c.Word + ")"
 }
 
 // Shorten cuts a text that ends with the suffix to w cells, and keeps the count. Where that would take more than a quarter of

@@ -94,6 +94,14 @@ type Selector interface {
 	HoldSelection() Bookmark
 }
 
+// Resting is a pane whose cursor may change its row without a key.
+type Resting interface {
+	// RestingRow returns the ID of the cursor's row, or "" if the cursor stays with it.
+	RestingRow() string
+	// ReturnTo moves the cursor to a row, unless that is no longer listed.
+	ReturnTo(id string) bool
+}
+
 // Rows is a pane that may have no selected row. The footer then leaves out the keys that need one.
 type Rows interface{ HasSelectedRow() bool }
 

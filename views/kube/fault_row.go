@@ -43,5 +43,5 @@ func Victims(e *diagnosis.Entry) draw.Count {
 		return draw.Count{}
 	}
 
-	return draw.Count{N: e.Victims, Noun: "victim"}
+	return draw.Count{N: e.Victims, Word: "affected"}
 }

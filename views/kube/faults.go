@@ -25,7 +25,7 @@ func WatchIncidents(env *views.Env, namespace string) *diagnosis.Incidents {
 	return env.Diagnosis().Incidents(env.Group, diagnosis.Scope{Namespace: namespace}, nil)
 }
 
-// CauseColumn has the cause of a fault, in the colour of its verdict. It sorts by incident, the most urgent first.
+// CauseColumn has the cause of a fault, in the colour of its verdict. It sorts by [diagnosis.Diagnosis.Order].
 func CauseColumn() list.Column {
 	c := list.Styled("STATUS", "cause", func(e *diagnosis.Entry) (string, theme.Style) { return e.Cause, views.VerdictStyle(e.Verdict) })
 	c.SortKey = list.Of(func(e *diagnosis.Entry) feed.SortKey { return e.Order })

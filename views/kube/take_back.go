@@ -72,7 +72,7 @@ func confirmTakeBack(ctx context.Context, env *views.Env, e *diagnosis.Entry) te
 
 	switch {
 	case change == nil:
-		return views.Toast("no change is suspected; "+TimelineKeys+" shows what changed", true)()
+		return views.Toast("no last change is known; "+TimelineKeys+" shows what changed", true)()
 	case change.Type == history.Rollout:
 		return confirmRollback(ctx, env, objectOfEntry(change), change)
 	case change.Type == history.Deletion:

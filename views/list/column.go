@@ -32,6 +32,7 @@ type Column struct {
 	Brief     string
 	Wide      bool // only in the wide layout and in print -o wide
 	notWide   bool // see [Column.ExceptWide]
+	leads     bool // see [Column.Leading]
 	beside    bool // the pane shows it next to the rows, so on screen only the wide layout has this column
 	Data      bool // only in JSON and YAML
 	rules     bool // it says how the row is doing; see Rules
@@ -283,6 +284,9 @@ func (c Column) OnlyWide() Column { c.Wide = true; return c }
 
 // ExceptWide leaves the column out of the wide layout, where another with its heading has the whole text.
 func (c Column) ExceptWide() Column { c.notWide = true; return c }
+
+// Leading draws the column before all others with a heading. Printed tables keep the declared order.
+func (c Column) Leading() Column { c.leads = true; return c }
 
 // WithPriority sets Priority.
 func (c Column) WithPriority(priority int) Column { c.Priority = priority; return c }

@@ -40,6 +40,7 @@ func layColumns(declared []Column, v settings.View) []Column {
 			} else if c.Left {
 				o.Align = draw.Left
 			}
+			o.leads = false
 			if o.Key != "name" {
 				o.Priority = len(chosen) + 1 // what was named last is dropped first
 			}

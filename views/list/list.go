@@ -65,6 +65,8 @@ type Spec struct {
 	Parent func(feed.Row) feed.Row
 	// First selects the row on which the cursor begins, as soon as there is one. It is only for short lists, and may be nil.
 	First func(feed.Row) bool
+	// RestsOnFirst keeps the cursor on the first row until the user moves it, or acts on the list.
+	RestsOnFirst bool
 	// Over selects the rows at the end that only tell of the past. They never push others out of an unattended list. It may be nil.
 	Over func(feed.Row) bool
 	// Enter opens the selected row.
@@ -197,6 +199,10 @@ func (p *Pane) Arrange() {
 			c.Priority = max(c.Priority, 3)
 		}
 	}
+	if i := slices.IndexFunc(p.cols, func(c Column) bool { return c.leads }); i >= 0 {
+		leading, first := p.cols[i], slices.IndexFunc(p.cols, func(c Column) bool { return c.Title != "" })
+		p.cols = slices.Insert(slices.Delete(p.cols, i, i+1), first, leading)
+	}
 	p.rules = slices.IndexFunc(p.cols, func(c Column) bool { return c.rules })
 	SetColumns(p.Table, p.cols)
 	p.Table.SetSort(slices.IndexFunc(p.cols, func(c Column) bool { return c.Key == p.sort }), p.desc)
@@ -282,8 +288,8 @@ func (p *Pane) show(s *feed.Snapshot) {
 	if p.Expr.Begun && s.Len() == 0 && p.Shown.Len() > 0 && s.Total > 0 && len(p.Expr.Terms) == 0 {
 		return // "cpu" finds no text, but "cpu>80%" may follow
 	}
-	at, _ := p.Table.Position()
-	filling := p.moved.IsZero() && !p.chosen && at <= 1 && (p.Shown.State.Doing != "" || p.isTicker()) // the worst may still come, and nobody has chosen a row
+	worstMayCome := p.Shown.State.Doing != "" || p.isTicker() || p.decl.RestsOnFirst
+	filling := p.isUntouched() && worstMayCome
 	p.Shown, p.parted = s, false
 	p.Table.SetSource(listSource{p, s})
 	if filling {

@@ -44,8 +44,8 @@ func FaultsView() views.View {
 		Name: "faults", Aliases: []string{"fault", "problems", "unhealthy"}, Help: "unhealthy objects and root causes", Whole: true,
 		Keys: []views.Key{
 			views.NewKey("faults.timeline", kube.TimelineKeys, "what changed", (*faultList).openTimeline).OnRow().Overriding(),
-			views.NewKey("faults.unfold", "+", "toggle victims", (*faultList).toggleFold),
-			views.NewKey(kube.RevertID, "ctrl+u", "revert the suspect", kube.Reverter.Revert).OnRow().Writing(),
+			views.NewKey("faults.unfold", "+", "toggle affected", (*faultList).toggleFold),
+			views.NewKey(kube.RevertID, "ctrl+u", "revert last change", kube.Reverter.Revert).OnRow().Writing(),
 			views.NewKey("faults.mute", "M", "mute", (*faultList).toggleMute).OnRow(),
 		},
 		Open: newFaults,
@@ -90,7 +90,7 @@ func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	}, E.Object)
 	err := p.list(env, r, list.Spec{
 		One: "fault", Sort: "cause", Above: p.above, Columns: append(faultColumns(env, r, p.isTree), p.alerts.column()), Whole: p.describeWithAlerts,
-		KeepsNamespace: true, KnownAs: isNameOfItsPod, First: p.firstSelected(env, r), Over: func(r feed.Row) bool { return !r.(E).IsOpen() },
+		KeepsNamespace: true, KnownAs: isNameOfItsPod, RestsOnFirst: r.Linked, Over: func(r feed.Row) bool { return !r.(E).IsOpen() },
 		Empty: p.describeEmpty, Enter: func(r feed.Row) tea.Cmd { return kube.ExplainFault(env, r.(E).Fault) },
 		Target: func(r feed.Row) (actions.Target, string) {
 			if why := whyNoObject(r.(E)); why != "" {
@@ -104,20 +104,6 @@ func newFaults(env *views.Env, r pane.Ref) (pane.Pane, error) {
 	}
 
 	return p, err
-}
-
-// firstSelected opens the demo's dashboard on a fault for which every pane has something to show.
-func (p *faultList) firstSelected(env *views.Env, r pane.Ref) func(feed.Row) bool {
-	if !env.IsDemo() || !r.Linked {
-		return nil
-	}
-
-	return list.Of(func(e *diagnosis.Entry) bool {
-		state := p.Shown.State
-		hasAllRows := state.Phase == feed.Live && (state.Doing == "" || state.Refining) // later ones would scroll the worst out of sight
-
-		return hasAllRows && e.Of.Kind == "Deployment" && e.Symptom() == diagnosis.CrashLoop
-	})
 }
 
 func (p *faultList) describeEmpty(state feed.State) string {

@@ -24,21 +24,16 @@ func faultColumns(env *views.Env, r pane.Ref, isTree func() bool) []list.Column 
 	cause := kube.CauseColumn().WithWidth(17).WithMin(14).WithMax(17)
 	cause.Drawn = list.Of(func(e E) string { return kube.FaultRowOf(e, selection).Cause })
 
-	object := faultObjectColumn(selection, isTree)
-	if r.Linked { // a narrow cell keeps the problem whole; the cause and the full name are beneath the rows
-		cause, object = cause.WithPriority(5), object.WithMax(36)
-	}
-
 	return []list.Column{
 		signColumn(env),
 		cause,
-		object,
+		faultObjectColumn(selection, isTree),
 		summaryColumn(env),
 		kube.NamespaceColumn().Beside(),
 		kindColumn(func(e E) string { return e.Of.Kind }).Beside(),
 		objectColumn().Beside(),
 		affectedColumn(),
-		sinceColumn(env.AsOf).WithPriority(5),
+		sinceColumn(env.AsOf),
 		whyColumn(),
 		list.When("READ", "readAt", func(e E) time.Time { return e.ReadAt }).OnlyWide(),
 		textField("severity", func(e E) string { return e.Severity.String() }),
@@ -101,7 +96,7 @@ func faultObjectColumn(selection string, isTree func() bool) list.Column {
 	})
 	column.Unsearched = true
 
-	return column.WithWidth(28).WithMin(24).WithMax(48).WithPriority(0).KindsAndNames().OnScreen().Twice()
+	return column.WithWidth(38).WithMin(30).WithMax(56).WithPriority(0).KindsAndNames().OnScreen().Twice()
 }
 
 func summaryColumn(env *views.Env) list.Column {
@@ -115,7 +110,7 @@ func summaryColumn(env *views.Env) list.Column {
 	column.Printed = list.Of(func(e *diagnosis.Entry) string { return e.Summary })
 	column.SortKey, column.Count = kube.CauseColumn().SortKey, list.Of(kube.Victims)
 
-	return column.Flex().WithWidth(diagnosis.SummaryWidth).WithMin(26).WithPriority(0).Judged().OnScreen().ExceptWide()
+	return column.Flex().WithWidth(diagnosis.SummaryWidth).WithMin(14).WithPriority(0).Judged().OnScreen().ExceptWide()
 }
 
 // involvedColumn is only searched.
@@ -161,30 +156,31 @@ func describeEntry(row feed.Row) list.Whole {
 // newFaultAge is how long a fault is marked as new.
 const newFaultAge = 5 * time.Minute
 
-// sinceColumn marks new faults on screen. Printed tables have the plain age.
+// sinceColumn marks new faults on screen with a star. Filters and printed tables have the plain age.
 func sinceColumn(asOf func() time.Time) list.Column {
-	column := list.SinceColumn().WithWidth(len("59s (new)"))
+	column := list.SinceColumn().WithPriority(0).Leading()
 	age := column.Cell
 
+	isNew := func(e *diagnosis.Entry, now time.Time) bool { return e.IsOpen() && now.Sub(e.Since) < newFaultAge }
 	column.Cell = func(r feed.Row, now time.Time) (string, theme.Style) {
 		text, style := age(r, now)
-		if e := r.(*diagnosis.Entry); e.IsOpen() && now.Sub(e.Since) < newFaultAge {
-			return text + " (new)", theme.Warn // comparisons in filters ignore what is in parentheses
+		if isNew(r.(*diagnosis.Entry), now) {
+			style = theme.Warn | theme.Bold
 		}
 		return text, style
 	}
-	column.Drawn = func(r feed.Row) string { // in whole minutes, so that the list stands still
-		since := r.(*diagnosis.Entry).Since
-		text, _ := column.Cell(r, asOf())
-		if elapsed := asOf().Sub(since); elapsed >= time.Minute && elapsed < time.Hour {
-			text, _ = column.Cell(r, since.Add(elapsed.Truncate(time.Minute)))
+	column.Drawn = list.Of(func(e *diagnosis.Entry) string {
+		now := asOf()
+		if elapsed := now.Sub(e.Since); elapsed >= time.Minute && elapsed < time.Hour { // in whole minutes, so that the list stands still
+			now = e.Since.Add(elapsed.Truncate(time.Minute))
+		}
+
+		text, _ := age(e, now)
+		if isNew(e, now) {
+			return "* " + text
 		}
 		return text
-	}
-	column.Printed = func(r feed.Row) string {
-		text, _ := age(r, asOf())
-		return text
-	}
+	})
 
 	return column
 }

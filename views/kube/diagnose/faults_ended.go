@@ -82,7 +82,7 @@ func (p *faultList) describeCount() string {
 	if p.muted > 0 {
 		count += ", " + figure.Plural(p.muted, "incident") + " muted"
 	} else if shown < total && p.fold.hiding {
-		count += " (+" + figure.Plural(total-shown, "victim") + ")"
+		count += " (+" + figure.Count(total-shown) + " affected)"
 	}
 
 	if workloads := p.Shown.Len() - p.ended.shown; p.fold.roots != nil && shown == 0 && workloads > 0 {

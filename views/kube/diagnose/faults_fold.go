@@ -97,7 +97,7 @@ func (p *faultList) mutedCount() int {
 
 func (p *faultList) toggleFold() tea.Cmd {
 	if p.drillDown != nil || p.IsFiltered() {
-		return views.Toast("a filtered list always shows victims and muted incidents", false)
+		return views.Toast("a filtered list always shows affected objects and muted incidents", false)
 	}
 
 	p.fold.unfolded = !p.fold.unfolded

@@ -58,7 +58,7 @@ func TestIncidentsFoldMuteAndReopen(t *testing.T) {
 		p := openFaults(t, env)
 		<-time.After(10 * time.Second) // of the fake clock
 		wantRows(t, p, "api other")
-		testviews.MustSay(t, testviews.Frame(p, 100, 20), "no ConfigMap settings (1 victim)", "ConfigMap settings does not exist.")
+		testviews.MustSay(t, testviews.Frame(p, 100, 20), "no ConfigMap settings (1 affected)", "ConfigMap settings does not exist.")
 
 		p.toggleFold()
 		wantRows(t, p, "api web other")

@@ -49,7 +49,7 @@ func TestNewFaultsAreMarkedOnScreenOnly(t *testing.T) {
 	for age, isNew := range map[time.Duration]bool{22 * time.Second: true, newFaultAge: false, 0: false} {
 		p := listFault(t, kinds.ResourceOf(kinds.Deployments()), age)
 
-		if frame := testviews.Frame(p, 118, 10); strings.Contains(frame, "(new)") != isNew {
+		if frame := testviews.Frame(p, 118, 10); strings.Contains(frame, "* 22s") != isNew {
 			t.Errorf("after %s:\n%s", age, frame)
 		}
 		if row := strings.Join(p.Printed(false).Rows[0], " "); strings.Contains(row, "new") {

@@ -154,7 +154,7 @@ func (h *handover) writeIncident(number int, incident diagnosis.Incident) {
 func (h *handover) writeFault(e *diagnosis.Entry) {
 	h.line("- Fault: ", e.Reason())
 	h.line("- Evidence: ", e.Setting)
-	h.line("- Suspect: ", e.Suspect)
+	h.line("- Last change: ", e.Suspect)
 	h.line("- Next step: ", e.Step)
 
 	if e.Excerpt == "" {

@@ -77,6 +77,7 @@ func (p *logsPane) whyIdle() string {
 // Summary implements pane.Summarizer, with the first line of the newest record.
 func (p *logsPane) Summary() []draw.Span {
 	const nameWidth = 20
+	p.hasFocus = false
 
 	oldest := p.ring.End() - uint64(min(p.ring.Len(), linkedTail))
 	for i := p.ring.End(); i > oldest; i-- {

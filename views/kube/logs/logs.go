@@ -46,6 +46,7 @@ type logsPane struct {
 	waiting     int      // pods, or containers of a single one, that are not followed, as too many others are
 	buffer               // on screen
 	state       feed.State
+	hasFocus    bool   // when it was last drawn
 	dropped     uint64 // lines that the stream had no room for
 	before      uint64 // lines that the ring had dropped when the stream began
 	first       uint64 // number of the stream's first line in the ring
@@ -265,10 +266,12 @@ func (p *logsPane) syncStream() bool {
 		p.unfinished, changed = n, true
 	}
 	changed = p.count() || changed
+	// A linked pane without the focus leaves further lines to the frame that is drawn every second.
+	isUrgent := !p.Opened.Linked || p.hasFocus || p.ring.Len() < linkedTail
 	lines := p.stream.Drain(logLines)
 	for _, l := range lines {
 		p.take(l)
-		changed = true
+		changed = changed || isUrgent
 	}
 	podlogs.Recycle(lines)
 	return changed || p.view.Filtering()
@@ -341,6 +344,7 @@ func Line(l podlogs.Line) text.Line {
 // Draw implements Pane. Why there is no log stands in its place.
 func (p *logsPane) Draw(a draw.Area, focused bool) {
 	const least = 4 // lines from which on one is for the state
+	p.hasFocus = focused
 	a = document.Padded(a)
 	p.view.SetNow(p.env.Now())
 	p.view.SetPinHeads(p.Opened.Linked)
