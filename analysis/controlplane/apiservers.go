@@ -119,7 +119,7 @@ func (j judge) apiServerFinding(s apiServer, since time.Time, servers int) Findi
 		Next:  "On " + name + ", run fathom host, or check kube-apiserver's log and its --etcd-servers.",
 		Since: since,
 	}
-	if s.pod == nil {
+	if s.pod == nil && !j.LacksPods {
 		why.Fact = fmt.Sprintf("static pod is gone; %d of %d serve", len(j.Addresses), servers)
 		why.Next = "Restore the manifest of kube-apiserver on " + name + ", or delete the Node if it has left the cluster."
 	}

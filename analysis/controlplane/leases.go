@@ -244,7 +244,7 @@ func (j judge) expiredLeaseFinding(lease *collect.Lease) Finding {
 		Since: lease.Renewed,
 	}
 	switch {
-	case len(j.Pods) == 0: // they were not read, or the component runs elsewhere
+	case len(j.Pods) == 0, j.LacksPods: // they were not read, or the component runs elsewhere
 		why.Next = "Check that " + lease.Name + " is running, and its log. If it runs with --leader-elect=false, delete the Lease."
 	case len(j.replicasOf(lease.Name)) == 0:
 		why.Fact += ": no node has its static pod"

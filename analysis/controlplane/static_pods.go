@@ -63,7 +63,7 @@ func (j judge) findMissingPods() {
 	j.Memory.AbsentSince = map[string]time.Time{}
 
 	for _, component := range collect.Components {
-		if j.IsLoading || len(j.replicasOf(component)) == 0 {
+		if j.LacksPods || len(j.replicasOf(component)) == 0 {
 			continue
 		}
 

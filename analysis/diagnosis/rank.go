@@ -44,9 +44,9 @@ func (m *member) arrangeIncident() {
 	})
 }
 
-// order puts the control plane first, then the worst severity, and then the newest. An unknown start counts as the oldest.
+// order puts the control plane first, then the worst severity, the newest, and the widest. An unknown start counts as the oldest.
 func (m *member) order() feed.SortKey {
-	const lastPlace, lastSecond = 1<<16 - 1, 1<<34 - 1
+	const lastPlace, lastSecond, mostReach = 1<<8 - 1, 1<<34 - 1, 1<<16 - 1
 
 	var isOfPlane, isOutage bool
 	m.walk(func(part *member) {
@@ -60,7 +60,7 @@ func (m *member) order() feed.SortKey {
 		severity = min(severity, finding.Warning)
 	case !isOfPlane:
 	case m.Of == Etcd || m.Plane.IsOfEndpoint: // every workload depends on it, and its judge has ordered the findings
-		group, place = 0, int64(m.Plane.Place)
+		group, place = 0, min(int64(m.Plane.Place), lastPlace-2)
 	case isOutage:
 		group, place = 0, lastPlace-1
 	default:
@@ -69,7 +69,8 @@ func (m *member) order() feed.SortKey {
 
 	// A sort key has one number, so these are its digits.
 	age := lastSecond - min(max(m.Since.Unix(), 0), lastSecond)
-	return feed.SortKey{Number: group<<54 | int64(finding.Critical-severity)<<50 | place<<34 | age}
+	reach := int64(min(max(m.Affected, 1), mostReach))
+	return feed.SortKey{Number: group<<61 | int64(finding.Critical-severity)<<58 | place<<50 | age<<16 | (mostReach - reach)}
 }
 
 func (m *member) harmsControlPlane() bool {

@@ -13,7 +13,7 @@ import (
 	uv "github.com/charmbracelet/ultraviolet"
 	"github.com/charmbracelet/x/ansi"
 
-	"fathom/analysis/diagnosis"
+	incidents "fathom/analysis/diagnosis"
 	"fathom/test/kit/testorigin"
 	"fathom/test/kit/testviews"
 	"fathom/ui/pane"
@@ -176,7 +176,7 @@ func TestHomeHasAgeStatusAndObjectOfEachFault(t *testing.T) {
 			for ; ; checked++ {
 				d.runFor(200 * time.Millisecond)
 				focused, _ := d.model.FocusedPane()
-				e := focused.(interface{ Row() feed.Row }).Row().(*diagnosis.Entry)
+				e := focused.(interface{ Row() feed.Row }).Row().(*incidents.Entry)
 				if !e.IsOpen() {
 					break
 				}

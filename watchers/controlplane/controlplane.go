@@ -33,7 +33,8 @@ type Snapshot struct {
 	Version      string // the last known one
 
 	HasPods   bool                      // somebody follows them
-	IsLoading bool                      // Pods may lack some
+	IsLoading bool                      // their first list is arriving
+	LacksPods bool                      // that list is not complete, or has failed, so a missing pod proves nothing
 	Pods      []*kinds.PodRow           // see [IsComponent]; sorted by name
 	Nodes     map[string]*kinds.NodeRow // by name; only those that may have a component
 	Service
@@ -55,6 +56,7 @@ type Collector struct {
 	nodes        map[string]*kinds.NodeRow
 	hasAllPods   bool
 	isLoading    bool
+	lacksPods    bool
 	following    *following                 // nil unless the pods are followed
 	probing      *probing                   // nil unless somebody asks for that
 	service      *watchers.Derived[Service] // nil until it is needed, so that tenants send no forbidden request
@@ -88,6 +90,7 @@ func (c *Collector) Snapshot() Snapshot {
 	if f := c.following; f != nil {
 		s.HasPods = true
 		s.IsLoading = c.isLoading
+		s.LacksPods = c.isLoading || c.lacksPods
 		s.Pods = c.pods
 		s.Nodes = c.nodes
 		s.Details = maps.Clone(f.details)
@@ -174,6 +177,7 @@ func (c *Collector) Take(in watchers.Inputs, nodeNames []string) {
 		c.pods = pods
 		c.nodes = nodes
 		c.isLoading = state.Loading()
+		c.lacksPods = !state.Conclusive()
 		c.hasAllPods = state.Phase == feed.Live && !state.Partial
 	})
 }

@@ -258,6 +258,11 @@ func weakenPlane(d *data) {
 	facts.Readiness = collect.Readiness{At: time.Now(), Code: 500, Failing: []string{"etcd", "informer-sync"}}
 	facts.LeaseNamed(collect.Scheduler).Renewed = time.Now().Add(-50 * time.Second)
 
+	facts.Earlier = controlplane.Judge(facts).Memory
+	renewal := facts.Earlier.Renewals[collect.Scheduler]
+	renewal.SeenAt = facts.Now.Add(-10 * time.Second) // no renewal has followed
+	facts.Earlier.Renewals[collect.Scheduler] = renewal
+
 	d.plane = controlplane.Judge(facts)
 }
 
