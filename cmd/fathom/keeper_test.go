@@ -31,7 +31,7 @@ func TestTerminalAfterAFatalError(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer x.Close()
-			if _, err := x.WaitText(time.Minute, "overview"); err != nil {
+			if _, err := x.WaitText(time.Minute, " faults "); err != nil {
 				t.Fatal(err)
 			}
 			if kill {

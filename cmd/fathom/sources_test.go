@@ -45,7 +45,7 @@ func TestSwitchContextOnBlockedTerminal(t *testing.T) {
 	if err := x.Hold(false); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := x.WaitText(time.Minute, "fathom second", "overview"); err != nil {
+	if _, err := x.WaitText(time.Minute, "fathom second", " faults "); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -27,7 +27,7 @@ func TestSynchronizedOutput(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			env, _ := silentEnv(t)
 			x := startSelf(t, append(env, c.env...), pty.Options{Cols: 100, Rows: 30, Sync: c.has}, append(c.args, "--no-etcd")...)
-			if _, err := x.WaitText(time.Minute, "overview"); err != nil {
+			if _, err := x.WaitText(time.Minute, " faults "); err != nil {
 				t.Fatal(err)
 			}
 			for _, key := range []string{"?", "\x1b"} { // the answer was sent before the first of them

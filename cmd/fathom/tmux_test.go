@@ -27,7 +27,7 @@ func TestTmuxIsNotStarted(t *testing.T) {
 			}
 			env = append(env, "TERM=tmux-256color", "TMUX="+dir+"/socket,1,0", "PATH="+dir)
 			x := startSelf(t, env, pty.Options{Cols: 100, Rows: 30, Dir: dir}, append(c.args, "--host-root", ".")...)
-			if _, err := x.WaitText(time.Minute, "overview"); err != nil {
+			if _, err := x.WaitText(time.Minute, " faults "); err != nil {
 				t.Fatal(err)
 			}
 			if _, err := os.Stat(said); (err == nil) != c.started {

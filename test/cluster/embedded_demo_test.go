@@ -106,14 +106,14 @@ func TestEmbeddedDemoTour(t *testing.T) {
 	u := newDemoUser(t)
 	u.open()
 
-	shown, err := u.term.WaitText(testcluster.Patience, "sample data", "etcd 3/3", "─ placement", "exit 1", "goroutine 1 [running]")
+	shown, err := u.term.WaitText(testcluster.Patience, "sample data", "etcd 3/3", "─ placement", "exit 1", "logs batch/etl-transform-1", "Head GC completed")
 	u.must(err)
 	limit(t, "the dashboard of --demo", shown.Sub(u.term.Started), 5*time.Second)
 
 	u.must(u.term.Resize(120, 40))
-	faults := u.press(":faults\r", `(?s)OBJECT +REASON.*node lost[^\n]*\(5 affected\).*exit 1: panic.*no ConfigMap feature-flags[^\n]*\(1 affected\).*PDB never allows[^\n]*`)[0]
+	faults := u.press(":faults\r", `(?s)OBJECT +REASON.*exit 1: panic.*node lost[^\n]*\(5 affected\).*no ConfigMap feature-flags[^\n]* \+1 .*PDB never allows[^\n]*`)[0]
 	// The cause, and the first 40 cells of the problem, which follows the object.
-	if cut := regexp.MustCompile(`(?m)^│(.{0,22}|.{54,93})…`).FindString(faults); cut != "" {
+	if cut := regexp.MustCompile(`(?m)^│(.{0,29}|.{71,110})…`).FindString(faults); cut != "" {
 		t.Errorf("a cause is truncated: %s", cut)
 	}
 	u.press(":helm\r", `cart .*sample data`)

@@ -38,7 +38,8 @@ func TestRecording(t *testing.T) {
 		show(4, texts...)
 	}
 
-	term.WaitFor("exit 1: panic")
+	term.WaitFor("crash loop", "✓ live ─╮╭─ members")
+	term.Type("jjjjjjj") // every pane has something to show for this Deployment
 	show(5, "goroutine 1 [running]", "1 pod, 1 node", " at revision ", "etcd 3/3")
 	write(t, "dashboard", frames[0].svg)
 
