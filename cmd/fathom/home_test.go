@@ -246,11 +246,14 @@ func TestLogsOfAMissingNamespaceAreNotThoseOfAnother(t *testing.T) {
 
 func TestHomeKeepsTheProblemWhole(t *testing.T) {
 	onDump(t, demoSample, func(t *testing.T, d *testDashboard) {
-		d.frameOf("dashboard -A")
-
-		for _, size := range [][2]int{{80, 24}, {120, 40}} {
-			frame := d.frameAfter(tea.WindowSizeMsg{Width: size[0], Height: size[1]})
-			testviews.MustSay(t, frame, "Service store/cart-next not found", "no pod matches app=review", "exit 1: panic: index out of range [7]")
+		for _, size := range [][2]int{{80, 24}, {120, 40}} { // beneath the list, for the selected row
+			d.do(tea.WindowSizeMsg{Width: size[0], Height: size[1]})
+			d.frameOf("dashboard store")
+			testviews.MustSay(t, d.frameAfter(tea.KeyPressMsg{Code: 'j', Text: "j"}), "── Service store/reviews: wrong selector", "app=review")
 		}
+
+		d.frameOf("dashboard -A")
+		frame := d.frameAfter(tea.WindowSizeMsg{Width: 200, Height: 60})
+		testviews.MustSay(t, frame, "Service store/cart-next not found", "no pod matches app=review", "exit 1: panic: index out of range [7]")
 	})
 }

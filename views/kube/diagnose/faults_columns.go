@@ -21,7 +21,7 @@ func faultColumns(env *views.Env, r pane.Ref, isTree func() bool) []list.Column 
 
 	selection := r.Namespace
 
-	cause := kube.CauseColumn().WithWidth(17).WithMin(14).WithMax(17)
+	cause := kube.CauseColumn().WithWidth(17).WithMin(15).WithMax(17)
 	cause.Drawn = list.Of(func(e E) string { return kube.FaultRowOf(e, selection).Cause })
 
 	return []list.Column{

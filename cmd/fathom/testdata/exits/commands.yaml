@@ -43,12 +43,12 @@ follow job/migrate:
   failing: 1 .
 doctor:
   good: 0 ^No check failed.$
-  bad: 1 ^FAILED +API server .* readyz etcd fails
+  bad: 1 ^FAILED +API server .* not ready.* Failing checks. etcd
   forbidden: 0 ^No check failed.$
   failing: 1 ^FAILED +API server
 doctor --check:
   good: 0 ^$
-  bad: 1 ^FAILED +API server .* readyz etcd fails
+  bad: 1 ^FAILED +API server .* not ready.* Failing checks. etcd
 audit:
   good: 0 ^Not read
   bad: 0 ^Not read
