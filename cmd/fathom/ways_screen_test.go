@@ -30,7 +30,7 @@ func TestTabsKeepTheSelectionAndTheWayBack(t *testing.T) {
 	onDump(t, incidentDump, func(t *testing.T, d *testDashboard) {
 		d.do(tea.WindowSizeMsg{Width: 300, Height: 40}) // what the dump lacks comes first in the frame
 		d.frameOf("nodes")
-		testviews.MustSay(t, d.frameOf("faults -A"), "esc nodes", "─ faults")
+		testviews.MustSay(t, d.frameOf("faults -A"), "─ faults", "esc nodes")
 		testviews.MustSay(t, selectedLine(d.frameAfter(tea.KeyPressMsg{Code: tea.KeyEnd})), "shop/stock")
 
 		apps := d.frameAfter(nextView)
@@ -38,8 +38,8 @@ func TestTabsKeepTheSelectionAndTheWayBack(t *testing.T) {
 		testviews.MustSay(t, selectedLine(apps), "stock")
 
 		testviews.MustSay(t, selectedLine(d.frameAfter(previousView)), "shop/stock")
-		testviews.MustSay(t, d.frameAfter(previousView), "esc nodes", "─ placement")
-		testviews.MustSay(t, d.frameAfter(nextView), "esc nodes", "─ faults", "P preview")
+		testviews.MustSay(t, d.frameAfter(previousView), "─ placement", "esc nodes")
+		testviews.MustSay(t, d.frameAfter(nextView), "─ faults", "esc nodes", "P preview")
 		testviews.MustSay(t, d.frameAfter(tea.KeyPressMsg{Code: tea.KeyEscape}), "─ nodes")
 
 		d.do(nextView)
