@@ -102,7 +102,10 @@ func (j *judge) findStandstill(m *Member) {
 // fallsBehindFor returns how long a member has applied nothing while others have, unless its network explains that.
 func (j *judge) fallsBehindFor(m *Member) time.Duration {
 	mayBeCutOff := m.IsLearner && j.metrics(m) == nil
-	if mayBeCutOff || !j.hearsLeader(m) || j.losesPackets(m) {
+	losesEntries := slices.ContainsFunc(j.Members, func(leader *Member) bool {
+		return leader != m && leader.MemberID == m.LeaderID && j.hasWorsePath(leader)
+	})
+	if mayBeCutOff || losesEntries || !j.hearsLeader(m) || j.losesPackets(m) {
 		return 0
 	}
 

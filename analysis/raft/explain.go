@@ -75,7 +75,8 @@ func (j *judge) explains(cause, effect *Finding) bool {
 		return touches && len(cause.Members) == 1
 	case effect.is(symptom):
 		isSlowedByLeader := j.involvesLeader(cause) && !effect.is(outage)
-		return touches || isSlowedByLeader || j.slowsEveryQuorum(cause)
+		lacksLeadersReplies := j.involvesLeader(cause) && cause.Cause == SlowNetwork && effect.Cause == ReadsFail
+		return touches || isSlowedByLeader || lacksLeadersReplies || j.slowsEveryQuorum(cause)
 	case cause.Cause == SlowDisk: // it does not delay etcd's measurement of round trips
 		return false
 	case cause.Cause == SlowNetwork && len(cause.Members) > 1, cause.Cause == CutLink:

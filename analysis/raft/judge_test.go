@@ -245,6 +245,12 @@ var scenarios = []scenario{
 
 	{"hung disk of the old leader", 3, func(c *testraft.Cluster) { c.StandStill(1).Elect(2) }, "stalled-disk etcd-1"},
 	{"hung disk blocks the status", 3, func(c *testraft.Cluster) { c.Silence(3, cluster.Greeted) }, "stalled-disk etcd-3"},
+	{"restarted, and greets before it has a status", 3, func(c *testraft.Cluster) {
+		c.Silence(3, cluster.Greeted).Member(3).ClosedAt = now.Add(-20 * time.Second)
+	}, "not-answering etcd-3"},
+	{"stands still behind a leader that loses packets", 3, func(c *testraft.Cluster) {
+		slowAnswers(c.StandStill(3).Pulses(1, greeting(time.Second, time.Millisecond), greeting(0, 200*time.Millisecond)), 1)
+	}, "slow-network etcd-1"},
 	{"slow leader", 3, func(c *testraft.Cluster) {
 		c.SlowDisk(1, 300*time.Millisecond)
 		each(c, func(m *etcd.MemberRow) { slowReads(c, m.MemberID, 400*time.Millisecond) })

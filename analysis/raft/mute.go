@@ -82,8 +82,9 @@ func (j *judge) findBlockedStatus(m *Member) {
 	greetsLikePeers := len(j.respondingPeers(m)) > 0 && !j.greetsLaterThanPeers(m)
 	greetsPromptly := greetsLikePeers || meanGreeting(m) < blocked/20
 	isOwnEvidence := greetsPromptly && !j.hasBadPath(m) && j.canTrustTimeouts(m)
+	mayBeStarting := !m.ClosedAt.IsZero() && j.now.Sub(m.ClosedAt) < startPatience
 
-	if blocked >= j.stallTime() && isOwnEvidence {
+	if blocked >= j.stallTime() && isOwnEvidence && !mayBeStarting {
 		j.addStalledDisk(m, j.silentFor(m), "its process accepts connections, but its status times out")
 	} else {
 		j.findOnlySilence(m)
