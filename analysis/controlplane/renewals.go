@@ -36,7 +36,9 @@ func (r Renewal) hasExpired(lease *collect.Lease, now time.Time) bool {
 // and the API servers' own Leases would look as old.
 func (j judge) mayBeOurClock(lease *collect.Lease) bool {
 	renewal := j.Memory.Renewals[lease.Name]
-	isMuchNewer := func(identity *collect.Lease) bool { return identity.Renewed.Sub(lease.Renewed) > lease.Duration+leaseSkew }
+	isMuchNewer := func(identity *collect.Lease) bool {
+		return identity.Renewed.Sub(lease.Renewed) > lease.Duration+leaseSkew
+	}
 
 	return !renewal.IsFollowed && j.Now.Sub(renewal.SeenAt) < renewalWait && !slices.ContainsFunc(j.identityLeases(), isMuchNewer)
 }
